@@ -199,3 +199,86 @@ test.each([
   await start({}, 'a-different-mesh');
   expect(readdirSync(path)).toHaveLength(count);
 });
+
+test('an outdated record on the voters does not repeat a run that the file has', async () => {
+  const { pass, start } = host();
+  const paused = await start();
+  pass(hour);
+  expect((await start()).starts).toEqual(['3600#1 at 3661']);
+  paused.world.wallAtZero += hour + 60_000;
+  await paused.world.advance(20_000);
+  expect(paused.starts).toEqual(['0#1 at 1']);
+});
+
+const errorWith = (code) => Object.assign(new Error(code), { code });
+
+test.each([
+  ['list', 'EMFILE'],
+  ['read', 'ETIMEDOUT'],
+  ['read', 'EIO'],
+  ['read', 'EPERM'],
+])('a finished run is not repeated if one %s call fails with %s', async (call, code) => {
+  const { runDirectory, start } = host();
+  await start();
+  runDirectory[call].mockRejectedValueOnce(errorWith(code));
+  expect((await start()).starts).toEqual([]);
+});
+
+test('a file that stays unreadable delays catch-up, but does not prevent it', async () => {
+  const { pass, runDirectory, start } = host();
+  await start();
+  pass(hour);
+  runDirectory.read.mockRejectedValue(errorWith('EIO'));
+  expect((await start()).starts).toEqual(['3600#1 at 3676']);
+});
+
+test('while the disk is stalled, catch-up waits, but the next due time runs', async () => {
+  const { pass, runDirectory, start } = host();
+  pass(hour - 50_000);
+  runDirectory.list.mockRejectedValue(errorWith('ETIMEDOUT'));
+  expect((await start()).starts).toEqual(['3600#1 at 3600']);
+});
+
+test.each([
+  { when: '1 * * * *' },
+  { when: '30 * * * *' },
+  { when: '0 * * * *', timezone: 'Asia/Kolkata' },
+])('a pending retry keeps its time after a change to %j', async (change) => {
+  const { pass, start } = host();
+  const options = { retries: 1, retryDelay: 150_000 };
+  await start({ ...options, work: fail });
+  pass(60_000);
+  expect((await start({ ...options, ...change })).starts).toEqual(['0#2 at 151']);
+});
+
+test('a job that has become more frequent catches up its first missed run', async () => {
+  const { pass, start } = host();
+  await start({ when: '0 0 1 * *' });
+  expect((await start()).starts).toEqual([]);
+  pass(hour);
+  expect((await start()).starts).toEqual(['3600#1 at 3721']);
+});
+
+test.each([
+  [-400, 'succeeded', () => {}],
+  [400, 'succeeded', () => {}],
+  [-400, 'failed', fail],
+])('a boot %d days off does not repeat a run that has %s', async (days, _outcome, work) => {
+  const { pass, start } = host();
+  pass(500 * 24 * hour);
+  await start({ work });
+  pass(days * 24 * hour);
+  expect((await start()).starts).toHaveLength(1);
+  pass(-days * 24 * hour);
+  expect((await start()).starts).toEqual([]);
+  pass(hour);
+  expect((await start()).starts).toHaveLength(1);
+});
+
+test('the extra attempt follows the remaining retries, and happens only once', async () => {
+  const { start } = host();
+  await start({ retries: 2, work: hang });
+  const options = { retries: 2, work: fail };
+  expect((await start(options)).starts).toEqual(['0#2 at 62', '0#3 at 66', '0#4 at 82']);
+  expect((await start({ ...options, retryDelay: 0 })).starts).toEqual([]);
+});

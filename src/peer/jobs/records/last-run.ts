@@ -46,6 +46,10 @@ export interface LastRun {
   readonly interruptions?: number | undefined;
   /** Whether this attempt was restored from the job's file after a full shutdown (rule 15.20). */
   readonly isRestored?: boolean | undefined;
+  /** Whether a full shutdown has earned this due time its extra attempt (rule 15.20). */
+  readonly hasExtraAttempt?: boolean | undefined;
+  /** The last other due time that succeeded or used up its retries (rule 15.18). */
+  readonly priorFire?: number | undefined;
 }
 
 export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
@@ -68,4 +72,6 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
   retryDelayMs: orAbsent(isAmount),
   interruptions: orAbsent(isAmount),
   isRestored: orAbsent(isFlag),
+  hasExtraAttempt: orAbsent(isFlag),
+  priorFire: orAbsent(isAmount),
 });

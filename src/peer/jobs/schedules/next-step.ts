@@ -38,12 +38,15 @@ export interface Situation {
   readonly isUnsaved: boolean;
 }
 
+type Instance = Pick<Situation, 'calledAt' | 'policy'>;
+
 export interface AttemptStep {
   readonly type: 'attempt';
   readonly due: number;
   readonly attempt: number;
   readonly retries: number;
   readonly interruptions: number;
+  readonly hasExtraAttempt?: boolean;
 }
 
 export type Step =
@@ -52,7 +55,7 @@ export type Step =
   /** An instance whose clock was ahead has already run a future due time. */
   | { readonly type: 'postponed'; readonly by: Attempt }
   /** The sleep lasts for `ms`, or until the next due time if that is earlier. */
-  | { readonly type: 'sleep'; readonly ms: number };
+  | { readonly type: 'sleep' | 'backoff'; readonly ms: number };
 
 const untilNext: Step = { type: 'sleep', ms: Number.POSITIVE_INFINITY };
 
@@ -84,7 +87,7 @@ const skewMsMax = 10_000;
 export function nextStep(situation: Situation): Step {
   const { isManual, last: recorded, now } = situation;
   // Ignore a record from the far future, so that one wrong clock cannot stop the job (rule 15.18).
-  const last = recorded !== null && dueOf(recorded) > now + aheadMsMax ? null : recorded;
+  const last = recorded !== null && isFarAhead(recorded, now) ? null : recorded;
   // This instance holds the job's lock, so an attempt without an outcome no longer holds it
   // (rule 15.14).
   if (isAttempt(last) && last.end === null) return { type: 'record-end', of: last };
@@ -93,19 +96,31 @@ export function nextStep(situation: Situation): Step {
 }
 
 function scheduledStep(situation: Situation, last: LastRun | null): Step {
+  const { due, now } = situation;
+  if (isAttempt(last) && last.fire > now + skewMsMax) return { type: 'postponed', by: last };
+  const step = last === null || dueOf(last) < due ? firstStep(situation, last) : untilNext;
+  if (step.type === 'attempt' || !isAttempt(last)) return step;
+  return retryStep(situation, last) ?? step;
+}
+
+/** Returns `null` unless a retry is pending. */
+function retryStep(situation: Situation, last: Attempt): Step | null {
   const { ageMs, due, now, policy, prefersOthers } = situation;
-  if (last === null || dueOf(last) < due) return firstStep(situation, last);
-  if (!isAttempt(last)) return untilNext;
-  if (last.fire > now + skewMsMax) return { type: 'postponed', by: last };
-  if (last.fire > due || last.end?.outcome !== 'failed') return untilNext;
-  if (last.attempt >= attemptsAllowed(last, situation)) return untilNext;
+  // Retries outlast a change of the cron expression, until the recorded `next` (rule 15.15).
+  const isCurrent = last.fire === due || (last.fire <= now && now < last.next);
+  if (!isCurrent || last.end?.outcome !== 'failed') return null;
+  if (last.attempt >= attemptsAllowed(last, situation)) return null;
   // If attempts cannot be counted on disk, a retry after a crash could loop forever (rule 15.20).
   if (last.isRestored && situation.isUnsaved) return { type: 'sleep', ms: recheckMsMin };
   const ms = backoffMs(last, policy.retryDelayMs) + (prefersOthers ? headStartMs : 0) - ageMs;
-  return ms > 0 ? { type: 'sleep', ms } : attemptAfter(last, policy.retries);
+  return ms > 0 ? { type: 'backoff', ms } : attemptAfter(situation, last, policy.retries);
 }
 
-function firstStep({ calledAt, due, now, policy }: Situation, last: LastRun | null): Step {
+function firstStep(situation: Situation, last: LastRun | null): Step {
+  const { calledAt, due, now, policy } = situation;
+  // A run under a wrong clock has replaced this due time's record. A due time that is not late
+  // still runs, because it may have been the earlier clock that was wrong (rule 15.18).
+  if (situation.last?.priorFire === due && now > due + skewMsMax) return untilNext;
   const { catchUpMs, retries } = policy;
   // A deploy at 5:00 that moves a job from 3:00 to 4:00 has missed nothing (rule 15.16).
   const wasExpected = (last?.next ?? due) <= due;
@@ -121,35 +136,68 @@ function firstStep({ calledAt, due, now, policy }: Situation, last: LastRun | nu
 }
 
 /** Returns a manual attempt, which keeps pending retries but creates no new ones (rule 15.23). */
-function manualStep({ due, policy }: Situation, last: LastRun | null): Step {
+function manualStep(situation: Situation, last: LastRun | null): Step {
+  const { due, policy } = situation;
   if (!isAttempt(last) || last.fire < due) return firstAttempt(due, 0);
-  return attemptAfter(last, last.end?.outcome === 'failed' ? policy.retries : 0);
+  return attemptAfter(situation, last, last.end?.outcome === 'failed' ? policy.retries : 0);
 }
 
 function firstAttempt(due: number, retries: number): AttemptStep {
   return { type: 'attempt', due, attempt: 1, retries, interruptions: 0 };
 }
 
-function attemptAfter(last: Attempt, retries: number): AttemptStep {
+function attemptAfter(instance: Instance, last: Attempt, retries: number): AttemptStep {
   return {
     type: 'attempt',
     due: last.fire,
     attempt: last.attempt + 1,
     retries: Math.min(last.retries, retries),
     interruptions: last.interruptions ?? 0,
+    ...(hasExtraAttempt(last, instance) && { hasExtraAttempt: true }),
   };
 }
 
 /** Returns the total number of automatic attempts that this instance allows for the due time. */
-export function attemptsAllowed(
-  run: Attempt,
-  { calledAt, policy }: Pick<Situation, 'calledAt' | 'policy'>,
-): number {
+export function attemptsAllowed(run: Attempt, instance: Instance): number {
   // A deploy that raises `retries` must not revive last night's failure (rule 15.15).
-  const retries = Math.min(run.retries, policy.retries);
-  // After a full shutdown, `catchUp` reruns an unsuccessful run, but only once (rule 15.20).
-  const catchesUp = run.isRestored && Math.max(0, calledAt - run.fire) < (policy.catchUpMs ?? 0);
+  const retries = Math.min(run.retries, instance.policy.retries);
+  const catchesUp = hasExtraAttempt(run, instance);
   return 1 + retries + (retries > 0 ? freeInterruptionsOf(run) : 0) + (catchesUp ? 1 : 0);
+}
+
+/** After a full shutdown, `catchUp` reruns an unsuccessful run, but only once (rule 15.20). */
+function hasExtraAttempt(run: Attempt, { calledAt, policy }: Instance): boolean {
+  const isInWindow = Math.max(0, calledAt - run.fire) < (policy.catchUpMs ?? 0);
+  return run.hasExtraAttempt ?? (run.isRestored === true && isInWindow);
+}
+
+/**
+ * Returns the run with an earlier `next`, if this instance's cron expression is due before the
+ * recorded time. A restart over that due time then counts as having missed it (rule 15.16).
+ */
+export function withNext(run: LastRun | null, next: number): LastRun | null {
+  if (!isAttempt(run) || next <= run.fire || next >= run.next) return run;
+  return { ...run, next, intervalMs: next - run.fire };
+}
+
+/** Returns the `priorFire` of an attempt for `due` that follows `last` (rule 15.18). */
+export function priorFireAfter(last: LastRun | null, due: number): number | undefined {
+  const isFinished = isAttempt(last) && last.fire !== due && retryDelayOf(last) === null;
+  return isFinished ? last.fire : last?.priorFire;
+}
+
+/**
+ * Returns whether the file's run is a later attempt than the voters' run. Tokens cannot order the
+ * two, because a read rewrites a copied record with the reader's token (rule 15.20).
+ */
+export function supersedes(saved: LastRun, voted: LastRun | null, now: number): boolean {
+  if (isFarAhead(saved, now)) return false;
+  if (voted === null) return true;
+  return (dueOf(saved) - dueOf(voted) || (saved.attempt ?? 0) - (voted.attempt ?? 0)) > 0;
+}
+
+function isFarAhead(run: LastRun, now: number): boolean {
+  return dueOf(run) > now + aheadMsMax;
 }
 
 /** Returns the backoff before the run's retry, using only the record; `null` if it has no retry. */

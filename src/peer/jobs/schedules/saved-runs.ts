@@ -31,6 +31,10 @@ const removedAfterMs = 35 * dayMs;
 /** Error codes that do not indicate a damaged file. */
 const transientCodes: readonly unknown[] = ['EBUSY', 'EMFILE', 'ENFILE', 'ENOMEM', 'ETIMEDOUT'];
 
+/** Error codes that may be brief, as with a virus scanner, or permanent, as with a bad sector. */
+const doubtfulCodes: readonly unknown[] = ['EACCES', 'EIO', 'EPERM'];
+const doubtfulReadsMax = 4;
+
 /** The result of reading one job's files. */
 export interface RunLog {
   readonly hash: string;
@@ -194,6 +198,13 @@ export class SavedRuns {
   #warnUnsaved(job: string, error: unknown): void {
     this.#context.warner.warnSeldom(unsavedWarning(job, this.#directory.path, error), 'unsaved');
   }
+}
+
+/** Returns whether a file that has failed this many consecutive reads may yet become readable. */
+export function mayRecover({ unreadable }: RunLog, failedReads: number): boolean {
+  const code = codeOf(unreadable?.error);
+  if (doubtfulCodes.includes(code)) return failedReads <= doubtfulReadsMax;
+  return transientCodes.includes(code);
 }
 
 function ignore(): void {}

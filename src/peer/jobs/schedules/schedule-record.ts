@@ -5,8 +5,8 @@ import type { LastRun } from '../records/last-run.ts';
 import { keptMs } from '../records/record-access.ts';
 import { recordName } from '../records/record-names.ts';
 import { dayMs } from '../singletons/job-record.ts';
-import type { Situation } from './next-step.ts';
-import type { RunLog } from './saved-runs.ts';
+import { type Situation, supersedes } from './next-step.ts';
+import { mayRecover, type RunLog } from './saved-runs.ts';
 import { unreadableWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
@@ -15,12 +15,19 @@ const oldVoters =
   'Upgrade all instances';
 
 const saveAgainMsMax = 600_000;
+const readAgainMsMax = 10_000;
+
+interface Reading extends Pick<Situation, 'ageMs' | 'last'> {
+  /** Set if the voters have no record, and the file is unreadable for the moment. */
+  readonly readAgainMs?: number | undefined;
+}
 
 export class ScheduleRecord {
   /** The run that this peer last read from the file, or saved. */
   saved: LastRun | null = null;
   /** Number of consecutive failed saves. */
   #failedSaves = 0;
+  #failedReads = 0;
   readonly #context: ScheduleContext;
   readonly #job: ScheduledJob;
   readonly #name: string;
@@ -46,15 +53,16 @@ export class ScheduleRecord {
   }
 
   /**
-   * Reads the last run. The voters' record takes precedence over the file, because peers before
-   * 0.4.0 save nothing (rule 15.20).
+   * Reads the last run. The voters' record takes precedence because a save can fail, unless the
+   * file has a later attempt: a new mesh may have copied an outdated record (rule 15.20).
    */
-  async read(lock: HeldLock, signal: AbortSignal): Promise<Pick<Situation, 'ageMs' | 'last'>> {
+  async read(lock: HeldLock, signal: AbortSignal): Promise<Reading> {
     const { pacer, records, runtime, savedRuns, warner } = this.#context;
     const log = savedRuns && (await pacer.onDisk(savedRuns.read(this.#hash)));
     // If the lock is still held, the log cannot contain a later holder's line.
     lock.throwIfLost();
     this.#lastRead = log && { token: lock.token, log };
+    this.#failedReads = log?.unreadable ? this.#failedReads + 1 : 0;
     if (log?.unreadable) {
       const { error, path } = log.unreadable;
       warner.warnSeldom(unreadableWarning(this.#job.name, path, error), 'unreadable');
@@ -63,7 +71,14 @@ export class ScheduleRecord {
     this.saved = file?.run ?? null;
     const { outcome, record } = await records.read(lock, this.#name, signal);
     if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
-    if (record !== null) return { last: JSON.parse(record.value), ageMs: record.ageMs };
+    if (record !== null) {
+      const last: LastRun | null = JSON.parse(record.value);
+      const isOutdated = file?.run && supersedes(file.run, last, runtime.wall());
+      if (!isOutdated) return { last, ageMs: record.ageMs };
+    } else if (log && mayRecover(log, this.#failedReads)) {
+      const readAgainMs = Math.min(500 * 2 ** this.#failedReads, readAgainMsMax);
+      return { last: null, ageMs: 0, readAgainMs };
+    }
     if (!file?.run) return { last: null, ageMs: 0 };
     // Use the absolute value, so that the backoff elapses even if the clock was set back.
     const ageMs = Math.abs(runtime.wall() - file.savedAt);
@@ -85,7 +100,9 @@ export class ScheduleRecord {
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { pacer, savedRuns } = this.#context;
     if (savedRuns === null || this.#lastRead?.token !== lock.token) return;
-    const hasRun = isSameAttempt(run, this.saved) && run?.end?.outcome === this.saved?.end?.outcome;
+    const { saved } = this;
+    const isSameState = run?.end?.outcome === saved?.end?.outcome && run?.next === saved?.next;
+    const hasRun = isSameAttempt(run, saved) && isSameState;
     if (hasRun || (await pacer.onDisk(savedRuns.save(this.#lastRead.log, lock, run)))) {
       this.saved = run;
       this.#failedSaves = 0;

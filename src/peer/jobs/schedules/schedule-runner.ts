@@ -9,7 +9,14 @@ import type { Lock } from '../../api/lock.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
 import type { LastRun } from '../records/last-run.ts';
-import { type Attempt, type AttemptStep, attemptsAllowed, nextStep } from './next-step.ts';
+import {
+  type Attempt,
+  type AttemptStep,
+  attemptsAllowed,
+  nextStep,
+  priorFireAfter,
+  withNext,
+} from './next-step.ts';
 import { whileOverdue } from './overdue.ts';
 import { isSameAttempt, type ScheduleRecord } from './schedule-record.ts';
 import {
@@ -67,10 +74,12 @@ export class ScheduleRunner {
     const { calledAt, lock, manual, stop } = stepContext;
     await pacer.admit('read');
     stop.throwIfAborted();
-    const { ageMs, last } = await this.#record.read(lock, stop);
+    const { ageMs, last, readAgainMs } = await this.#record.read(lock, stop);
     stop.throwIfAborted();
     const now = runtime.wall();
     const { due, next: until } = this.#job.timetable(now);
+    // Only the file can show whether a due time before `schedule()` has run (rule 15.20).
+    if (readAgainMs && due <= calledAt && manual === null) return { ms: readAgainMs, until };
     const step = nextStep({
       last,
       ageMs,
@@ -83,10 +92,15 @@ export class ScheduleRunner {
       isUnsaved: this.#record.saved?.end === null,
     });
     switch (step.type) {
-      case 'sleep':
+      case 'backoff':
+      case 'sleep': {
+        // A write would restart a backoff, and the retry updates `next` anyway.
+        const run = step.type === 'sleep' ? withNext(last, until) : last;
         // The run may be missing from the file, if a peer before 0.4.0 ran it or the disk was full.
-        await this.#record.save(lock, last);
+        await this.#record.save(lock, run);
+        if (run !== last) await this.#record.write(lock, run);
         return { ms: Math.min(step.ms, this.#record.saveAgainMs), until };
+      }
       case 'postponed':
         warner.warnSeldom(postponedWarning(step.by), 'postponed');
         return { ms: never, until };
@@ -94,7 +108,8 @@ export class ScheduleRunner {
         await this.#recordEnd(lock, this.#withEnd(stepContext, step.of, ageMs));
         return { ms: 0, until };
       case 'attempt': {
-        const { end } = await this.#attempt(stepContext, last, this.#createAttempt(step, now));
+        const run = this.#createAttempt(step, last, now);
+        const { end } = await this.#attempt(stepContext, last, run);
         return { ms: end?.outcome === 'failed' ? 0 : this.#record.saveAgainMs, until };
       }
       default:
@@ -108,7 +123,8 @@ export class ScheduleRunner {
     return core.driver.linkStatus().some(({ state }) => state === 'up');
   }
 
-  #createAttempt({ attempt, due, interruptions, retries }: AttemptStep, now: number): Attempt {
+  #createAttempt(step: AttemptStep, last: LastRun | null, now: number): Attempt {
+    const { attempt, due, hasExtraAttempt, interruptions, retries } = step;
     const { name, retryDelayMs, timetable } = this.#job;
     const { next } = timetable(Math.max(due, now));
     return {
@@ -123,6 +139,8 @@ export class ScheduleRunner {
       next,
       retryDelayMs,
       interruptions,
+      hasExtraAttempt,
+      priorFire: priorFireAfter(last, due),
     };
   }
 
