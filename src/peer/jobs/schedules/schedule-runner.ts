@@ -8,6 +8,7 @@ import { unreachable } from '../../../protocol/model/assert.ts';
 import type { Lock } from '../../api/lock.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
+import { describeFailure, errorMax } from '../records/describe-failure.ts';
 import type { LastRun } from '../records/last-run.ts';
 import {
   type Attempt,
@@ -21,7 +22,6 @@ import { whileOverdue } from './overdue.ts';
 import { isSameAttempt, type ScheduleRecord } from './schedule-record.ts';
 import {
   delayedWarning,
-  describeFailure,
   failedWarning,
   hungWarning,
   interruptedError,
@@ -50,9 +50,6 @@ export interface Sleep {
   readonly ms: number;
   readonly until: number;
 }
-
-/** Maximum stored length of an error message. */
-const errorMax = 200;
 
 const never = Number.POSITIVE_INFINITY;
 

@@ -1,8 +1,9 @@
 /** Builds the warnings and errors about schedules. */
 
 import type { PeerWarning } from '../../api/events.ts';
-import { describeMs, describeNames, describeValue, messageOf } from '../../api/words.ts';
+import { describeMs, describeNames, messageOf } from '../../api/words.ts';
 import { dateOf, isoOf } from '../../runtime/iso-time.ts';
+import { describeFailure } from '../records/describe-failure.ts';
 import type { Attempt } from './next-step.ts';
 
 /** The total number of attempts for a due time. */
@@ -10,9 +11,6 @@ interface AttemptsAllowed {
   readonly now: number;
   readonly afterRestart: number;
 }
-
-/** Maximum depth of `cause` to follow, which also stops at a circular chain. */
-const causesMax = 3;
 
 /** Maximum length of an error message that a warning quotes. */
 const quotedMax = 1_000;
@@ -32,38 +30,6 @@ export function failedWarning(run: Attempt, allowed: AttemptsAllowed, cause: unk
     `Job ${describeNames([job])}, due at ${isoOf(fire)}, failed on attempt ${attempt} of ` +
     `${Math.max(attempt, allowed.now)}: ${why}. ${then}`;
   return { type: 'job-failed', message, cause, ...fieldsOf(run) };
-}
-
-/** Joins the messages of a thrown value and its causes, truncating long ones so that all fit. */
-export function describeFailure(thrown: unknown, lengthMax: number): string {
-  const texts: string[] = [];
-  try {
-    texts.push(textOf(thrown) ?? `the job threw ${describeValue(thrown)}`);
-    for (let error = thrown, depth = 0; depth < causesMax; depth++) {
-      error = Object(error).cause;
-      const text = textOf(error);
-      const isQuoted = texts.some((outer) => outer.slice(0, lengthMax).includes(text ?? ''));
-      if (text !== undefined && !isQuoted) texts.push(text);
-    }
-  } catch {
-    // A getter on the thrown value threw.
-    if (texts.length === 0) return 'the job threw an object whose properties could not be read';
-  }
-  const joined = texts.reduceRight((causes, text) => {
-    const room = Math.max(lengthMax / texts.length, lengthMax - causes.length) - 2;
-    return `${text.slice(0, room)}: ${causes}`;
-  });
-  return joined.slice(0, lengthMax).toWellFormed();
-}
-
-/**
- * Returns a message for any thrown value. Node's connection error for a host with two addresses has
- * messages only in `errors`.
- */
-function textOf(thrown: unknown): string | undefined {
-  const { errors, message, name } = Object(thrown);
-  const texts = [thrown, message, errors?.[0]?.message, name];
-  return texts.find((it) => typeof it === 'string' && it !== '');
 }
 
 /** Returns the error to report for an attempt that recorded no outcome. */
