@@ -1,6 +1,7 @@
 /** Helpers that inspect errors and format values for messages. This file also runs in a browser. */
 
 import { printable } from './printable.ts';
+import { redact } from './redact.ts';
 
 /** Formats a list as `a`, `a and b` or `a, b and c`. */
 export function describeList(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
@@ -19,7 +20,7 @@ export function describeNames(names: readonly string[]): string {
 export function describeValue(value: unknown): string {
   if (typeof value === 'string') {
     // Redact the password, in case a connection string was passed by mistake.
-    const text = value.slice(0, messageMax).replace(/(:\/\/[^\s/:]*:)\S+@/g, '$1…@');
+    const text = redact(value.slice(0, messageMax));
     return printable(JSON.stringify(text.slice(0, 60))) + (text.length > 60 ? '…' : '');
   }
   if (Array.isArray(value)) return `an array of length ${value.length}`;
@@ -57,7 +58,9 @@ const messageMax = 2_000;
 export function messageOf(error: unknown): string {
   try {
     const message: unknown = typeof error === 'string' ? error : Object(error).message;
-    return typeof message === 'string' ? truncate(message, messageMax) : describeValue(error);
+    return typeof message === 'string'
+      ? truncate(redact(message), messageMax)
+      : describeValue(error);
   } catch {
     // The value is an application object whose getter threw.
     return 'an unreadable object';

@@ -6,6 +6,7 @@
 
 import { inspect, types } from 'node:util';
 import { printable } from '../api/printable.ts';
+import { redact } from '../api/redact.ts';
 import { describeValue, truncate } from '../api/words.ts';
 
 /** Maximum number of errors in one log line. The limit also cuts off a circular chain of causes. */
@@ -69,7 +70,7 @@ function stackOf({ message, stack }: Error, shownMessage: string): string {
   const current = stack.includes(message)
     ? stack.replace(message, () => shownMessage)
     : [shownMessage, ...(stack.match(/^ +at .*/gm) ?? [])].join('\n');
-  const short = truncate(current, lengthsMax.stack);
+  const short = truncate(redact(current), lengthsMax.stack);
   return truncate(short.replace(/[^\n]+/g, printable), lengthsMax.stack);
 }
 
@@ -84,8 +85,8 @@ function hasOnly(error: Error, fields: object): boolean {
   );
 }
 
-/** Escapes and truncates a string. It truncates twice, because escaping can lengthen the string. */
+/** Redacts, escapes and truncates a string. Escaping can lengthen it, so it is truncated twice. */
 function clean(value: unknown, lengthMax: number): string | undefined {
   if (typeof value !== 'string') return undefined;
-  return truncate(printable(truncate(value, lengthMax)), lengthMax);
+  return truncate(printable(truncate(redact(value), lengthMax)), lengthMax);
 }

@@ -1,5 +1,6 @@
 /** Turns a value that a job threw into a short message. */
 
+import { redact } from '../../api/redact.ts';
 import { describeValue } from '../../api/words.ts';
 
 /** Maximum stored length of an error message. */
@@ -37,5 +38,6 @@ export function describeFailure(thrown: unknown, lengthMax: number): string {
 function textOf(thrown: unknown): string | undefined {
   const { errors, message, name } = Object(thrown);
   const texts = [thrown, message, errors?.[0]?.message, name];
-  return texts.find((it) => typeof it === 'string' && it !== '');
+  const text = texts.find((it) => typeof it === 'string' && it !== '');
+  return text && redact(text);
 }

@@ -1,0 +1,22 @@
+/** Removes passwords from the URLs in a string. This file also runs in a browser. */
+
+/**
+ * The start of a URL, up to its password. Digits that are followed by a path, a comma or a quote
+ * are a port instead.
+ */
+const beforePassword = /:\/\/[^/:[]*:(?!\d{1,5}[/,"'])/;
+
+/** A query parameter, as in PostgreSQL and JDBC URLs. */
+const passwordParameter = /([?&;]\w{0,30}(?:password|pwd)=)[^&]+/gi;
+
+/** Call this before truncating, because a truncated URL no longer shows where its password ends. */
+export function redact(text: string): string {
+  return text.replace(/:\/\/\S+/g, (url) => redactUserInfo(url.replace(passwordParameter, '$1…')));
+}
+
+function redactUserInfo(url: string): string {
+  // Use the last `@`, because passwords often contain an unescaped `@` or `/`.
+  const end = url.lastIndexOf('@');
+  const start = beforePassword.exec(url.slice(0, end + 1));
+  return start ? `${url.slice(0, start.index + start[0].length)}…${url.slice(end)}` : url;
+}
