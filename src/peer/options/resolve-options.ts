@@ -40,6 +40,7 @@ import {
 } from './resolve-discovery.ts';
 import { type MeshFingerprint, meshOf } from './resolve-mesh.ts';
 import { describeUrl, voterUrlOf } from './voter-url.ts';
+import { fromWinston, isWinston } from './winston.ts';
 
 /** Complete and consistent options, under their internal names. */
 export interface ResolvedOptions extends ResolvedLimits {
@@ -266,22 +267,6 @@ function loggerOf({ logger }: RawOptions): Logger | false | null {
   if (logger === false || isLogger(logger)) return logger;
   const wanted = 'false or a logger object (with debug, info, warn and error methods)';
   return refuseOption('logger', wanted, describeValue(logger));
-}
-
-/** Detects a winston logger, which needs an adapter because it takes the message first. */
-function isWinston(logger: object): logger is WinstonLogger {
-  return 'configure' in logger && 'log' in logger && 'transports' in logger;
-}
-
-interface WinstonLogger {
-  log(entry: { readonly level: string; readonly message: string }): void;
-}
-
-function fromWinston(logger: WinstonLogger): Logger {
-  const at = (level: keyof Logger) => {
-    return (fields: object, message: string) => logger.log({ ...fields, level, message });
-  };
-  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
 function isLogger(value: unknown): value is Logger {

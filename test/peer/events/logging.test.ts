@@ -129,6 +129,22 @@ describe('Log', () => {
     ]);
   });
 
+  test("gives winston an error's message, stack and causes, but not its attached data", () => {
+    const lines = [];
+    const stream = new Writable({ write: (line, _, done) => done(void lines.push(String(line))) });
+    const logger = createLogger({ transports: [new transports.Stream({ stream })] });
+    const cause = Object.assign(new Error('refused'), { code: 'ECONNREFUSED', key: 'sesame' });
+    const err = new TypeError('no database', { cause });
+    new Log(resolveOptions({ logger }).logger, {}).write('error', 'Failed', { err });
+    const stack = expect.stringContaining('logging.test.ts');
+    expect(JSON.parse(lines[0]).err).toEqual({
+      name: 'TypeError',
+      message: 'no database',
+      stack,
+      cause: { name: 'Error', code: 'ECONNREFUSED', message: 'refused', stack },
+    });
+  });
+
   test('accepts false as its logger', () => {
     expect(() => new Log(false, {}).write('error', 'Careful')).not.toThrow();
   });
