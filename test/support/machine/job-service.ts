@@ -1,4 +1,4 @@
-/** Real processes that schedule README's job in single-host mode, on a shifted wall clock. */
+/** Real processes that schedule the manual's job in single-host mode, on a shifted clock. */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ const quietMs = 1_600;
 
 export class JobService {
   /** What the next instances schedule. */
-  job: Job = readmeJob();
+  job: Job = jobIn('docs/jobs.md');
   readonly instances: Set<Instance> = new Set();
   readonly warnings: string[] = [];
   /** What the next attempts do. */
@@ -136,9 +136,10 @@ export class JobService {
   }
 }
 
-function readmeJob(): Job {
-  const readme = readFileSync(join(projectRoot(), 'README.md'), 'utf8');
-  const [call] = /^peer\.schedule\(.*?(?=^```)/ms.exec(readme) ?? assert.fail('README has no job');
+/** Returns the first job that a document schedules. */
+export function jobIn(document: string): Job {
+  const text = readFileSync(join(projectRoot(), document), 'utf8');
+  const [call] = /^peer\.schedule\(.*?^\}\);/ms.exec(text) ?? assert.fail(`${document} has no job`);
   const schedule = (_name: string, when: string, _work: unknown, options = {}) => ({
     when,
     options,

@@ -1,7 +1,9 @@
-/** README's nightly job must complete once in each of seven nights, each with a different event. */
+/** The job in jobs.md must complete once in each of eight nights, each with a different event. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { defaultRetryDelayMs } from '../../../src/peer/jobs/schedules/next-step.ts';
 import { JobService } from '../../support/machine/job-service.ts';
 import type { Case } from './case.ts';
 import { withCleanUp } from './clean-up.ts';
@@ -10,6 +12,9 @@ import { withCleanUp } from './clean-up.ts';
 type Night = (service: JobService, count: number) => Promise<void>;
 
 const hourMs = 3_600_000;
+
+/** Backoff uses real time, so it and the database outage are both shortened by this factor. */
+const speedup = 100;
 
 const nights: Readonly<Record<string, Night>> = {
   async 'a restart after the run'(service, count) {
@@ -64,6 +69,14 @@ const nights: Readonly<Record<string, Night>> = {
     service.runClock(6 * hourMs);
     await service.start(count);
   },
+
+  async 'a database outage of five minutes'(service) {
+    service.work = 'fail';
+    service.runClock();
+    await service.waitFor('failed');
+    await sleep(300_000 / speedup);
+    service.completeWork();
+  },
 };
 
 function outage(how: 'close' | 'kill', ms: number): Night {
@@ -77,7 +90,7 @@ function outage(how: 'close' | 'kill', ms: number): Night {
 
 export function jobWeek(count: number): Case {
   return {
-    name: `a week of README's job on ${count} ${count === 1 ? 'instance' : 'instances'}`,
+    name: `a week of the manual's job on ${count} ${count === 1 ? 'instance' : 'instances'}`,
     run: () => {
       // In /tmp, because the path of a socket must be short.
       const directory = mkdtempSync('/tmp/lockmesh-');
@@ -90,6 +103,9 @@ export function jobWeek(count: number): Case {
 }
 
 async function playWeek(service: JobService, count: number): Promise<string> {
+  const { options, when } = service.job;
+  const retryDelay = (options.retryDelay ?? defaultRetryDelayMs) / speedup;
+  service.job = { when, options: { ...options, retryDelay } };
   const dueTimes = new Map<string, number>();
   for (const [name, play] of Object.entries(nights)) {
     service.nextNight();
@@ -108,6 +124,6 @@ async function playWeek(service: JobService, count: number): Promise<string> {
   const lost = results.length - completed;
   const summary = `${completed} completed, ${repeated} repeated, ${lost} lost`;
   const details = results.map(({ name, runs }) => `${runs} completed: ${name}`);
-  assert(completed === 7 && repeated === 0, [summary, ...details, ...service.warnings].join('\n'));
+  assert(completed === 8 && repeated === 0, [summary, ...details, ...service.warnings].join('\n'));
   return summary;
 }

@@ -23,13 +23,19 @@ const weekdayNumber = /(?<![#/\d])\d+/g;
 
 const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 
+const months =
+  'January February March April May June July August September October November December';
+
+/** croner knows only the first three letters of these names. */
+const fullName = new RegExp([...weekdays, ...months.split(' ')].join('|'), 'gi');
+
 /**
  * Detects the dialect, and returns the pattern for croner, which checks the field values later.
  *
  * @throws `TypeError` if `when` has no supported form
  */
 export function expressionOf(when: unknown): CronExpression {
-  const pattern = typeof when === 'string' ? when.trim() : '';
+  const pattern = typeof when === 'string' ? abbreviate(when.trim()) : '';
   if (/^(CRON_)?TZ=/i.test(pattern)) {
     throw new TypeError(
       `Cannot ${act}: the TZ= and CRON_TZ= prefixes are not supported ` +
@@ -46,6 +52,10 @@ export function expressionOf(when: unknown): CronExpression {
   }
   const fields = pattern.split(/\s+/);
   return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };
+}
+
+function abbreviate(expression: string): string {
+  return expression.replace(fullName, (name) => name.slice(0, 3));
 }
 
 /**
@@ -98,6 +108,24 @@ export function ambiguityOf(when: unknown): string | null {
     `The weekday in ${describeValue(when)} is ambiguous: lockmesh follows Spring and reads ` +
     `${reading}, but in Quartz, day 1 is Sunday. ` +
     `Write the weekday as ${withNames(field, 0)} to keep the current schedule${quartz}.`
+  );
+}
+
+/**
+ * Checks whether both day fields are restricted. Unix cron then runs on days that match either
+ * field, but node-cron and Spring run only on days that match both.
+ *
+ * @param when a value that `timetableOf` has accepted
+ * @returns the warning message, or `null` if the days are unambiguous
+ */
+export function dayAmbiguityOf(when: unknown): string | null {
+  if (typeof when !== 'string') return null;
+  const [day = '*', , weekday = '*'] = expressionOf(when).pattern.split(/\s+/).slice(-3);
+  if (/^[*?]$/.test(day) || /^([*?]$|\+)/.test(weekday)) return null;
+  return (
+    `${describeValue(when)} restricts both the day of the month and the weekday. As in Unix ` +
+    'cron, the job runs on days that match either field. To run only on days that match both, ' +
+    `as in node-cron and Spring, write the weekday as +${weekday}.`
   );
 }
 

@@ -26,6 +26,7 @@ import {
   hungWarning,
   interruptedError,
   missedWarning,
+  noHistoryWarning,
   postponedWarning,
 } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
@@ -228,7 +229,7 @@ export class ScheduleRunner {
   }
 
   #reportDelay({ calledAt }: StepContext, last: LastRun | null, run: Attempt): void {
-    const { mesh, runtime, warner } = this.#context;
+    const { mesh, options, runtime, savedRuns, warner } = this.#context;
     const { name, timetable } = this.#job;
     const { fire: due, startedAt } = run;
     const expected = last?.next ?? due;
@@ -240,6 +241,8 @@ export class ScheduleRunner {
       runtime.meter?.onOccurrence(name, wasRunning ? 'overlap' : 'too-old');
     } else if (due > calledAt && startedAt - due > mesh.options.leaseMs) {
       warner.warnSeldom(delayedWarning(run));
+    } else if (last === null && due <= calledAt && savedRuns === null && !options.isAlone) {
+      warner.warn(noHistoryWarning(run));
     }
   }
 }

@@ -57,6 +57,15 @@ export function delayedWarning(run: Attempt): PeerWarning {
   return { type: 'job-late', message, ...fieldsOf(run) };
 }
 
+export function noHistoryWarning(run: Attempt): PeerWarning {
+  const message =
+    `Job ${describeNames([run.lock])} has no history, so catchUp is starting the run scheduled ` +
+    `for ${isoOf(run.fire)}. Unless the job is new, this may repeat a finished run, because job ` +
+    'history across hosts is lost when all instances stop. Remove catchUp, or record finished ' +
+    'runs in your database: see docs/jobs.md#full-shutdowns-across-hosts.';
+  return { type: 'records', message, ...fieldsOf(run) };
+}
+
 export function hungWarning(run: Attempt): PeerWarning {
   const { attempt, lock: job, next, startedAt } = run;
   const message =

@@ -1,6 +1,7 @@
 /** Validates `peer.schedule` calls, tracks a peer's schedules, and stops them when it closes. */
 
 import { Table } from '../../../protocol/collections/table.ts';
+import type { PeerWarning } from '../../api/events.ts';
 import type { Peer } from '../../api/peer.ts';
 import type { RunnableSchedule } from '../../api/schedule.ts';
 import { describeNames } from '../../api/words.ts';
@@ -8,7 +9,7 @@ import { maxHoldOf } from '../../locks/lock-request.ts';
 import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../../options/checks.ts';
 import { isAmount } from '../../options/shapes.ts';
 import type { JobContext } from '../records/record-access.ts';
-import { ambiguityOf } from './cron-dialects.ts';
+import { ambiguityOf, dayAmbiguityOf } from './cron-dialects.ts';
 import { JobPacer } from './job-pacer.ts';
 import { MeshSchedule } from './mesh-schedule.ts';
 import { defaultRetryDelayMs } from './next-step.ts';
@@ -79,10 +80,15 @@ export class Schedules {
   }
 
   #warnIfAmbiguous(job: string, when: string | number): void {
-    const ambiguity = ambiguityOf(when);
-    if (ambiguity === null) return;
-    const message = `Check the schedule of job ${describeNames([job])}. ${ambiguity}`;
-    this.#context.warner.warnSeldom({ type: 'job-time', message, job }, `${when}`);
+    const { warner } = this.#context;
+    const warningOf = (ambiguity: string): PeerWarning => {
+      const message = `Check the schedule of job ${describeNames([job])}. ${ambiguity}`;
+      return { type: 'job-time', message, job };
+    };
+    const ofWeekday = ambiguityOf(when);
+    if (ofWeekday !== null) warner.warnSeldom(warningOf(ofWeekday), `${when}`);
+    const ofDays = dayAmbiguityOf(when);
+    if (ofDays !== null) warner.warn(warningOf(ofDays));
   }
 
   #timetableOf(when: unknown, timezone: unknown): Timetable {
