@@ -118,7 +118,7 @@ groups:
           description: Run npx lockmesh jobs NAME. If you have removed the job, silence this alert.
 
       # A schedule() job has failed, and no retry is expected. The alert stays active for 10 minutes
-      # after the next run starts, so a frequent job that keeps failing raises only one alert.
+      # after the next success, so a frequent job that often fails raises only one alert.
       - alert: LockmeshJobFailed
         expr: >-
           max by (job, namespace, mesh, job_name) (max_over_time(
@@ -128,6 +128,19 @@ groups:
         annotations:
           summary: 'The job {{ $labels.job_name }} has failed, and no retry is expected.'
           description: Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
+
+      # A singleton with per: 'always' keeps throwing. Unlike a schedule, it has no next run.
+      - alert: LockmeshWorkerFailing
+        expr: >-
+          max by (job, namespace, mesh, job_name) (
+            lockmesh_job_consecutive_failures and ignoring (job_name) lockmesh_ready == 1
+          ) >= 3
+          unless on (job, namespace, mesh, job_name) lockmesh_job_next_timestamp_seconds
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The worker {{ $labels.job_name }} has failed {{ $value }} times in a row.'
+          description: Run npx lockmesh jobs NAME for the error.
 
       # The round-trip time to a voter exceeds a tenth of the lease.
       - alert: LockmeshSlowLink

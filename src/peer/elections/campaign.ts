@@ -40,6 +40,20 @@ export type Outcome<T> =
   | { readonly state: 'threw'; readonly error: unknown }
   | { readonly state: 'over' | 'released' };
 
+/** Work that returned or threw without having been aborted. Its lock is not released yet. */
+export interface SettledWork {
+  readonly lock: HeldLock;
+  readonly afterMs: number;
+  readonly thrown: { readonly error: unknown } | null;
+  /** Aborts when the campaign stops. */
+  readonly stop: AbortSignal;
+}
+
+/** Stores the outcomes of a worker. `update` must not reject. */
+export interface WorkRecord {
+  update(work: SettledWork): Promise<void>;
+}
+
 /** Backoff after a failed claim. It is short, because the mesh may recover at any moment. */
 const claimBackoff: BackoffRange = { firstMs: 50, maxMs: 1_000 };
 
@@ -69,14 +83,14 @@ export class Campaign {
   }
 
   /** Leads for one term. Rejects with the reason passed to `stop`, or if the peer has closed. */
-  async lead<T>(work: LeaderCallback<T>): Promise<Outcome<Awaited<T>>> {
+  async lead<T>(work: LeaderCallback<T>, record?: WorkRecord): Promise<Outcome<Awaited<T>>> {
     const term = new Term(this.#context, await this.#obtain(), this.#kind);
     term.lock.grant.callSite = this.#callSite;
     const { signal } = this.#stop;
     if (signal.aborted) term.abort(signal.reason);
     // Set the term first: `leads` must be true from the first line of the work.
     this.#term = term;
-    const working = this.#work(term, work);
+    const working = this.#work(term, work, record);
     term.finished = working;
     const outcome = await working;
     this.#term = null;
@@ -132,12 +146,17 @@ export class Campaign {
   }
 
   /** Runs the work, and then releases the lock. Never rejects. */
-  async #work<T>(term: Term, work: LeaderCallback<T>): Promise<Outcome<Awaited<T>>> {
+  async #work<T>(
+    term: Term,
+    work: LeaderCallback<T>,
+    record?: WorkRecord,
+  ): Promise<Outcome<Awaited<T>>> {
     const { lock, signal } = term;
     const { calls, earlyReturns, runtime, working } = this.#context;
     const startedAt = runtime.monotonic();
     const terms = working.get(lock.name) ?? new Set();
     working.set(lock.name, terms.add(term));
+    let thrown: SettledWork['thrown'] | undefined;
     try {
       if (signal.aborted) return { state: 'over' };
       const value = await calls.scope.work(lock, () => work(signal, lock));
@@ -145,10 +164,12 @@ export class Campaign {
       // Tasks that the work has left running must stop before the next leader starts (rule 15.25).
       term.abort(workReturned(lock.names));
       earlyReturns.onReturned(lock.name, this.#kind, startedAt);
+      thrown = null;
       return { state: 'returned', value };
     } catch (error) {
       if (!signal.aborted) {
         term.abort(workThrew(lock.names, error));
+        thrown = { error };
         return { state: 'threw', error };
       }
       if (error !== signal.reason) calls.scope.onLateFailure(lock, error);
@@ -160,6 +181,10 @@ export class Campaign {
       // Report an expired lock as lost, but keep the work's outcome. Without that outcome, work
       // that always blocks the event loop for a lease would be repeated forever.
       lock.grant.endIfExpired();
+      if (record !== undefined && thrown !== undefined) {
+        const afterMs = Math.round(runtime.monotonic() - startedAt);
+        await record.update({ lock, afterMs, thrown, stop: this.#stop.signal });
+      }
       await lock.release();
     }
   }

@@ -5,7 +5,7 @@
 
 import { stamp } from '../../protocol/model/ids.ts';
 import { isValue, valueBytesMax } from '../../protocol/model/resources.ts';
-import type { Election, ElectOptions, Leader, LeaderCallback } from '../api/election.ts';
+import type { Election, ElectOptions, Leader } from '../api/election.ts';
 import { type LockmeshError, OverloadedError } from '../api/errors.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
 import { describeNames, describeValue } from '../api/words.ts';
@@ -17,7 +17,7 @@ import type { CampaignContext } from './campaign.ts';
 import { DuplicateCampaigns } from './duplicate-campaigns.ts';
 import { EarlyReturns } from './early-returns.ts';
 import { MeshElection } from './mesh-election.ts';
-import { StandingSingleton } from './standing-singleton.ts';
+import { StandingSingleton, type Worker } from './standing-singleton.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */
 interface Observed {
@@ -66,7 +66,7 @@ export class Elections {
    *
    * @throws `TypeError` for an invalid name or option
    */
-  singleton(name: string, work: LeaderCallback<unknown>, options: object): RunningSingleton {
+  singleton(name: string, worker: Worker, options: object): RunningSingleton {
     const act = 'create a singleton';
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const unknown = given.map(([option]) => option).find((option) => option !== 'per');
@@ -77,7 +77,7 @@ export class Elections {
       );
     }
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
-    const alwaysSingleton = new StandingSingleton(this.#context, claim, work);
+    const alwaysSingleton = new StandingSingleton(this.#context, claim, worker);
     this.#alwaysSingletons.add(alwaysSingleton);
     void alwaysSingleton.ended.then(() => this.#alwaysSingletons.delete(alwaysSingleton));
     return alwaysSingleton;

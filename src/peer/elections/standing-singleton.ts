@@ -11,10 +11,15 @@ import { singletonWarning } from '../events/warnings.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
-import { Campaign, type CampaignContext } from './campaign.ts';
+import { Campaign, type CampaignContext, type WorkRecord } from './campaign.ts';
 
 /** Backoff between runs. Another instance may take over in the meantime. */
 const restartBackoff: BackoffRange = { firstMs: 100, maxMs: 10_000 };
+
+export interface Worker {
+  readonly work: LeaderCallback<unknown>;
+  readonly record: WorkRecord;
+}
 
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;
@@ -23,12 +28,12 @@ export class StandingSingleton implements RunningSingleton {
   /** Resolves once the work has stopped permanently on this instance. Never rejects. */
   readonly ended: Promise<void>;
 
-  constructor(context: CampaignContext, claim: ClaimRequest, work: LeaderCallback<unknown>) {
+  constructor(context: CampaignContext, claim: ClaimRequest, worker: Worker) {
     this.name = claim.resources[0]?.name ?? '';
     bindMethods<RunningSingleton>(this, ['stop']);
     this.#context = context;
     this.#campaign = new Campaign(context, claim, 'singleton');
-    this.ended = runHoldingNothing(() => this.#run(work));
+    this.ended = runHoldingNothing(() => this.#run(worker));
   }
 
   async stop(): Promise<void> {
@@ -44,7 +49,7 @@ export class StandingSingleton implements RunningSingleton {
     this.#campaign.stop(reason);
   }
 
-  async #run(work: LeaderCallback<unknown>): Promise<void> {
+  async #run({ record, work }: Worker): Promise<void> {
     const { runtime, warner } = this.#context;
     let startedAt = 0;
     const timed: LeaderCallback<unknown> = (term, lock) => {
@@ -54,7 +59,7 @@ export class StandingSingleton implements RunningSingleton {
     let attempts = 0;
     try {
       for (;;) {
-        const outcome = await this.#campaign.lead(timed);
+        const outcome = await this.#campaign.lead(timed, record);
         if (outcome.state === 'over') continue;
         if (outcome.state === 'threw') warner.warn(singletonWarning(this.name, outcome.error));
         const ranLong = runtime.monotonic() - startedAt >= restartBackoff.maxMs;

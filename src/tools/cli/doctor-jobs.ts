@@ -33,6 +33,7 @@ export async function checkJobs(view: Pick<MeshView, 'jobs'>): Promise<JobCheck>
 function describeJob(job: JobReport, at: number): Lines {
   const { error, name, outcome, peer, started } = jobCells(job, at);
   const trouble = job.overdue ? 'is overdue' : 'has failed';
-  const text = `! Job ${name} ${trouble}. Last run: ${outcome}, started ${started} on ${peer}.`;
+  const kind = job.worker ? 'Worker' : 'Job';
+  const text = `! ${kind} ${name} ${trouble}. Last run: ${outcome}, started ${started} on ${peer}.`;
   return [{ text, tone: 'warning' }, ...(error === '' ? [] : [`  Error: ${error}`])];
 }

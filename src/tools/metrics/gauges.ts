@@ -11,7 +11,7 @@ import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
 import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
 import { observePeer } from '../observer/observe-peer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
-import { hasFailed } from '../report/job-rows.ts';
+import { isFailing } from '../report/job-rows.ts';
 import type { Client } from './client.ts';
 import type { LockMeter } from './lock-meter.ts';
 
@@ -187,14 +187,23 @@ const readings: Readonly<Record<string, Reading>> = {
    */
   job_failed: {
     help:
-      '1 if the last attempt of a schedule() job failed (or reported no result) and no retry is ' +
-      'expected.',
-    ...byJob((job) => (job.next === undefined ? undefined : Number(hasFailed(job)))),
+      '1 from when a run of a schedule() job has failed (or reported no result) and no retry is ' +
+      'expected, until a later attempt succeeds.',
+    ...byJob((job) => (job.next === undefined ? undefined : Number(isFailing(job)))),
+  },
+  /** A worker (a singleton with `per: 'always'`) has job series only while it is failing. */
+  job_consecutive_failures: {
+    help: 'Consecutive failed attempts of a schedule() job or a worker.',
+    ...byJob(({ failures }) => failures),
+  },
+  job_last_success_timestamp_seconds: {
+    help: 'End time of the last successful run of a schedule() job.',
+    ...secondsByJob('lastSuccessAt'),
   },
 };
 
 function secondsByJob(
-  field: 'startedAt' | 'tookMs' | 'intervalMs' | 'next',
+  field: 'startedAt' | 'tookMs' | 'intervalMs' | 'next' | 'lastSuccessAt',
 ): Omit<Reading, 'help'> {
   return byJob(({ [field]: ms }) => (typeof ms === 'number' ? ms / 1_000 : undefined));
 }

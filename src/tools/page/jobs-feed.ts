@@ -90,7 +90,8 @@ export class JobsFeed {
 
 function describeRow(job: ListedJob, at: number): JobRow {
   if (!hasRun(job)) return { ...jobCells(job, at), health: null, isOverdue: false };
-  const health = job.retrying ? 'warning' : healthOf[job.outcome];
+  const current = job.retrying ? 'warning' : healthOf[job.outcome];
+  const health = job.failedBefore ? 'bad' : current;
   return { ...jobCells(job, at), health, isOverdue: job.overdue };
 }
 

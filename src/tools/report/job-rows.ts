@@ -63,13 +63,17 @@ export function jobCells(job: ListedJob, at: number): JobCells {
     outcome: (outcome === 'unreported' ? 'no result' : outcome) + noteOnAttempt(job),
     interval: intervalMs === null ? '-' : formatDuration(roundInterval(intervalMs)),
     next: job.next === undefined ? '-' : formatMoment(job.next, at),
-    error: printable(job.error ?? ''),
+    error: printable(job.error ?? job.lastError ?? ''),
   };
 }
 
-function noteOnAttempt({ attempt = 1, retrying }: JobReport): string {
-  if (retrying) return ` (attempt ${attempt}, will retry)`;
-  return attempt > 1 ? ` (attempt ${attempt})` : '';
+function noteOnAttempt({ attempt = 1, failedBefore, failures = 0, retrying }: JobReport): string {
+  const notes = [
+    (retrying || attempt > 1) && `attempt ${attempt}`,
+    retrying && 'will retry',
+    failedBefore && (failures === 1 ? 'after a failure' : `${failures} failures in a row`),
+  ].filter(Boolean);
+  return notes.length > 0 ? ` (${notes.join(', ')})` : '';
 }
 
 /** Rounds a measured interval, so that an hour minus a few milliseconds is not shown as 59 min. */
@@ -77,8 +81,13 @@ function roundInterval(ms: number): number {
   return ms < 900 ? ms : Math.round(ms / 100) * 100;
 }
 
-export function isTroubled({ outcome, overdue }: JobReport): boolean {
-  return overdue || outcome === 'failed' || outcome === 'unreported';
+export function isTroubled({ failedBefore, outcome, overdue }: JobReport): boolean {
+  return overdue || failedBefore || outcome === 'failed' || outcome === 'unreported';
+}
+
+/** Returns whether an occurrence has failed with no retry left, and none has succeeded since. */
+export function isFailing(job: JobReport): boolean {
+  return job.failedBefore || hasFailed(job);
 }
 
 /** Returns whether the last run failed or has no result, and no retry is expected. */
@@ -109,8 +118,8 @@ export function describeJobs(report: JobsReport): string {
   const total = countJobs(report);
   const counts = {
     overdue: jobs.filter(({ overdue }) => overdue),
-    failed: jobs.filter(({ outcome }) => outcome === 'failed'),
-    'with no result': jobs.filter(({ outcome }) => outcome === 'unreported'),
+    failed: jobs.filter(({ failedBefore, outcome }) => failedBefore || outcome === 'failed'),
+    'with no result': jobs.filter((job) => !job.failedBefore && job.outcome === 'unreported'),
   };
   // Jobs with problems come first. A truncated list that contains a healthy job therefore contains
   // every job with a problem, and the counts are exact.

@@ -303,3 +303,37 @@ tests:
             exp_annotations:
               summary: Connections to or from a are being refused (secret).
               description: Run npx lockmesh doctor.
+
+  # Every run of sync times out after its next due time, so it is always running and never overdue.
+  # The worker inbox throws for 20 minutes, and outbox recovers after three.
+  - interval: 1m
+    input_series:
+      - series: lockmesh_ready{peer="a"}
+        values: '1+0x30'
+      - series: lockmesh_job_failed{peer="a",job_name="sync"}
+        values: '0 1+0x29'
+      - series: lockmesh_job_next_timestamp_seconds{peer="a",job_name="sync"}
+        values: '60+60x30'
+      - series: lockmesh_job_consecutive_failures{peer="a",job_name="sync"}
+        values: '0+1x30'
+      - series: lockmesh_job_consecutive_failures{peer="a",job_name="inbox"}
+        values: '7+15x20 stale'
+      - series: lockmesh_job_consecutive_failures{peer="a",job_name="outbox"}
+        values: '_x15 7+15x3 stale'
+    alert_rule_test:
+      - alertname: LockmeshJobFailed
+        eval_time: 23m
+        exp_alerts:
+          - exp_labels: { job_name: sync, severity: warning }
+            exp_annotations:
+              summary: The job sync has failed, and no retry is expected.
+              description: Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
+      - alertname: LockmeshWorkerFailing
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { job_name: inbox, severity: warning }
+            exp_annotations:
+              summary: The worker inbox has failed 277 times in a row.
+              description: Run npx lockmesh jobs NAME for the error.
+      - alertname: LockmeshWorkerFailing
+        eval_time: 22m

@@ -17,7 +17,7 @@ import { lockRows } from '../../../src/tools/report/lock-rows.ts';
 import { describeLongestWait } from '../../../src/tools/report/summary.ts';
 import { formatMoment } from '../../../src/tools/report/text.ts';
 import { observedMesh } from '../../support/observed-mesh.ts';
-import { errorOf } from '../../support/waiting.ts';
+import { errorOf, gate } from '../../support/waiting.ts';
 
 const hour = 3_600_000;
 const atOnce = { catchUp: hour };
@@ -194,4 +194,64 @@ test('a run that a long outage has interrupted is shown as retrying during its b
   const known = { ...run, attempt: 1, retries: 1, job: 'mail', token: 1, isLocked: false };
   expect(describeRun({ ...known, ageMs: 500 }, hour / 2).retrying).toBe(true);
   expect(describeRun({ ...known, ageMs: 90_000 }, hour / 2).retrying).toBe(false);
+});
+
+test.each(['scheduled', 'manual'])('a failure stays visible during a %s run', async (kind) => {
+  const { world, b, view, jobs, gauge } = await setUp();
+  const third = gate();
+  const works = [() => {}, fail, () => third.opened];
+  const job = b.schedule('mail', 60_000, () => works.shift()(), atOnce);
+  await world.advance(500);
+  const [{ lastSuccessAt }] = await jobs();
+  await world.advance(45_000);
+  if (kind === 'manual') void job.run();
+  await world.advance(kind === 'manual' ? 100 : 60_000);
+  expect(await jobs()).toMatchObject([{ outcome: 'running', failures: 1, lastSuccessAt }]);
+  expect(await gauge('job_failed')).toBe(1);
+  expect(await gauge('job_last_success_timestamp_seconds')).toBe(lastSuccessAt / 1_000);
+  const shown = await world.run(showJob(view, 'mail'));
+  expect(shown.exitCode).toBe(1);
+  expect(textOf(shown)).toMatch(/Last error: disk.*\n1 attempt has failed since the last success/);
+  third.open();
+  await world.advance(100);
+  expect(await gauge('job_failed')).toBe(0);
+  expect(await gauge('job_consecutive_failures')).toBe(0);
+});
+
+test('a job does not count as failed during the retry of its first failure', async () => {
+  const { world, b, jobs, gauge } = await setUp();
+  b.schedule('mail', hour, (run) => (run.attempt > 1 ? never() : fail()), {
+    ...atOnce,
+    retries: 1,
+  });
+  await world.advance(5_000);
+  expect(await jobs()).toMatchObject([{ outcome: 'running', failures: 1 }]);
+  expect(await gauge('job_failed')).toBe(0);
+});
+
+test('a failing worker is counted across instances, and disappears once it runs', async () => {
+  const { world, b, m, view, jobs, gauge } = await setUp();
+  let starts = 0;
+  for (const peer of [b, m])
+    peer.singleton('poller', () => (++starts > 6 ? never() : fail()), { per: 'always' });
+  await world.advance(55_000);
+  expect(await gauge('job_consecutive_failures')).toBe(6);
+  expect(textOf(await world.run(showJob(view, 'poller')))).toContain('failed 6 times in a row');
+  const feed = new JobsFeed(view);
+  await world.run(feed.refresh());
+  const rows = [{ error: expect.stringContaining('disk'), health: 'bad' }];
+  expect(await feed.card('')).toMatchObject({ alarm: '1 job has failed.', rows });
+  await world.advance(10_000);
+  expect(await jobs()).toEqual([]);
+});
+
+test('a worker that fails slowly stays listed, until a run returns', async () => {
+  const { world, m, jobs } = await setUp();
+  const ends = [fail, fail, () => {}, never];
+  const slow = () => new Promise((done) => world.runtime('m').setTimer(90_000, done));
+  m.singleton('poller', () => slow().then(ends.shift()), { per: 'always' });
+  await world.advance(265_000);
+  expect(await jobs()).toMatchObject([{ worker: true, failures: 2 }]);
+  await world.advance(10_000);
+  expect(await jobs()).toEqual([]);
 });

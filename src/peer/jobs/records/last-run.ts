@@ -19,10 +19,20 @@ export type RunOutcome = 'succeeded' | 'failed' | 'completed';
 export interface RunEnd {
   readonly outcome: RunOutcome;
   readonly afterMs: number;
-  /** The truncated error message, if a schedule's attempt failed. */
+  /** The truncated error message, if a schedule's attempt or a worker failed. */
   readonly error?: string | undefined;
   /** Set if a full shutdown interrupted the attempt. `afterMs` is then 0. */
   readonly isDurationUnknown?: boolean | undefined;
+}
+
+export interface JobHealth {
+  /** Number of failed attempts since the last success. */
+  readonly failures: number;
+  readonly lastError?: string | undefined;
+  /** End time of the last successful attempt. */
+  readonly lastSuccessAt?: number | undefined;
+  /** Whether an earlier attempt failed with no retry left, and none has succeeded since. */
+  readonly failedBefore?: boolean | undefined;
 }
 
 export interface LastRun {
@@ -37,6 +47,10 @@ export interface LastRun {
   readonly lock: string;
   /** The longest recent gap between two occurrences; `null` if unknown. */
   readonly intervalMs: number | null;
+  /** The health of a schedule or worker before this run (rule 15.27). */
+  readonly prior?: JobHealth | undefined;
+  /** Whether this is a failed run of a singleton with `per: 'always'` (rule 15.28). */
+  readonly isWorker?: boolean | undefined;
   /** Only a schedule writes the remaining fields. `next` is the due time after `fire`. */
   readonly attempt?: number | undefined;
   readonly retries?: number | undefined;
@@ -66,6 +80,15 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
   ),
   lock: isText,
   intervalMs: orNull(isAmount),
+  prior: orAbsent(
+    objectOf<JobHealth>({
+      failures: isAmount,
+      lastError: orAbsent(isText),
+      lastSuccessAt: orAbsent(isTime),
+      failedBefore: orAbsent(isFlag),
+    }),
+  ),
+  isWorker: orAbsent(isFlag),
   attempt: orAbsent(isAmount),
   retries: orAbsent(isAmount),
   next: orAbsent(isAmount),

@@ -17,7 +17,7 @@ import { unsavedWarning } from './schedule-warnings.ts';
  * Length at which a file is rotated. After one more attempt is appended, such a file fills about
  * one disk block.
  */
-const fileLengthMax = 3_200;
+const fileLengthMax = 2_800;
 
 /**
  * Maximum number of queued flushes, because a flush costs as much as a run. The operating system

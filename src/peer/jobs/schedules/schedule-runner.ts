@@ -9,6 +9,7 @@ import type { Lock } from '../../api/lock.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
 import { describeFailure, errorMax } from '../records/describe-failure.ts';
+import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
 import {
   type Attempt,
@@ -16,6 +17,7 @@ import {
   attemptsAllowed,
   nextStep,
   priorFireAfter,
+  retryDelayOf,
   withNext,
 } from './next-step.ts';
 import { whileOverdue } from './overdue.ts';
@@ -139,6 +141,7 @@ export class ScheduleRunner {
       interruptions,
       hasExtraAttempt,
       priorFire: priorFireAfter(last, due),
+      prior: priorHealth(last, last?.fire === due && retryDelayOf(last) !== null),
     };
   }
 

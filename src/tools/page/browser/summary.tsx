@@ -6,14 +6,14 @@ import { Sign } from './sign.tsx';
 
 const findingsMax = 4;
 
-export function Summary(overview: Overview) {
-  const { health, headline, votes, epoch, wait, worst, held, waiting, rates, isPartial } = overview;
+export function Summary(snapshot: Snapshot) {
+  const { health, headline, votes, epoch, wait, worst, held, waiting, rates, isPartial } = snapshot;
   const format = (count: number): string => count.toLocaleString('en-US') + (isPartial ? '+' : '');
   const rate = rates.at(-1);
   return (
     <div class="summary">
       <div class="verdict">
-        <Sign health={health} />
+        <Sign health={health === 'good' && snapshot.jobs?.alarm ? 'warning' : health} />
         <div>
           <div role="status">
             <h1 class={health === 'bad' ? 'bad' : ''}>{headline}</h1>

@@ -1,0 +1,62 @@
+/**
+ * Records the failures of a singleton with `per: 'always'`, for the monitoring tools. A healthy
+ * worker has no record, and sends no extra messages (rule 15.28).
+ */
+
+import type { StoredRecord } from '../../../protocol/model/record.ts';
+import type { SettledWork } from '../../elections/campaign.ts';
+import { describeFailure, errorMax } from './describe-failure.ts';
+import { priorHealth } from './job-health.ts';
+import type { LastRun } from './last-run.ts';
+import type { JobContext } from './record-access.ts';
+import { recordName } from './record-names.ts';
+
+/**
+ * A failure expires after `ms` plus the duration of the failed run, up to `runMsMax`. A worker that
+ * always fails with a slow timeout therefore never looks healthy.
+ */
+const expiry = { ms: 60_000, runMsMax: 600_000 };
+
+export class WorkerRecord {
+  readonly #context: JobContext;
+  /** Whether this peer's last run threw. A member may have no copy of the record. */
+  #hasFailed = false;
+
+  constructor(context: JobContext) {
+    this.#context = context;
+  }
+
+  /** Records that the worker threw, or clears the record if it returned. Never rejects. */
+  async update({ afterMs, lock, stop, thrown }: SettledWork): Promise<void> {
+    const { options, records, runtime } = this.#context;
+    const name = recordName('last', lock.name);
+    if (!thrown && !this.#hasFailed && !failureIn(records.start(name).known)) return;
+    this.#hasFailed = thrown !== null;
+    const startedAt = Math.floor(runtime.wall() - afterMs);
+    // Read at a quorum, because the instances take turns, and each sees only some of the failures.
+    // The read fails if the lock is lost or the worker stops, which are reported elsewhere.
+    const read = await records.read(lock, name, stop).catch(() => null);
+    if (read?.outcome !== 'ok' || !lock.held) return;
+    const { record } = read;
+    // A schedule with the same name relies on its record.
+    if (record?.isHistory && record.ageMs < record.keepMs) return;
+    const run: LastRun | null = thrown && {
+      peer: options.id,
+      fire: null,
+      startedAt,
+      end: { outcome: 'failed', afterMs, error: describeFailure(thrown.error, errorMax) },
+      lock: lock.name,
+      intervalMs: null,
+      isWorker: true,
+      prior: priorHealth(failureIn(record), false),
+    };
+    const keepMs = expiry.ms + Math.min(afterMs, expiry.runMsMax);
+    records.send(lock, name, { value: JSON.stringify(run), keepMs, isHistory: false });
+  }
+}
+
+/** Returns the worker's last failure. Records expire lazily, so this checks the record's age. */
+function failureIn(record: StoredRecord | null): LastRun | null {
+  const isCurrent = record !== null && !record.isHistory && record.ageMs < record.keepMs;
+  return isCurrent ? JSON.parse(record.value) : null;
+}
