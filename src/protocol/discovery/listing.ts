@@ -25,7 +25,7 @@ const publishMs = 3_000;
 export interface ListingView {
   readonly own: OwnState;
   readonly contacts: Pick<Contacts, 'ensure' | 'list'>;
-  readonly lookUps: Pick<LookUps, 'answeredAt' | 'isFailing'>;
+  readonly lookUps: Pick<LookUps, 'answeredAt' | 'isSourceDown'>;
   /** Whether this peer is a voter of the configuration in force or of its target. */
   readonly isVoter: boolean;
   /** Whether the address list contains this peer. Outside Kubernetes, it includes shared lists. */
@@ -112,7 +112,7 @@ class NameListing implements Listing {
     // A new instance cannot see its address appear while lookups fail. If it resigned, a DNS outage
     // during a deploy would stop the service, because no mesh can bootstrap without a list.
     this.#isConfirmed ||= lookUps.answeredAt >= this.#publishedAt;
-    const hasDeadline = isExposed && (this.#isConfirmed || !lookUps.isFailing);
+    const hasDeadline = isExposed && (this.#isConfirmed || !lookUps.isSourceDown);
     this.resignAt = hasDeadline ? this.#safeAt + this.#delayMs + graceMs : Infinity;
     const restrictsHandoff = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
     this.successorsLinkedBy = restrictsHandoff ? this.#safeAt : Infinity;

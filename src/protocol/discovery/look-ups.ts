@@ -15,6 +15,9 @@ export const listGapMsMax = 8_000;
  */
 const quickFailuresMax = 3;
 
+/** Total event loop delay from which a lookup may have timed out only because its peer was busy. */
+const busyMsMax = 500;
+
 export class LookUps {
   /** The serial of the lookup that returned the current list, or 0 if there is no list. */
   listSerial = 0;
@@ -24,10 +27,14 @@ export class LookUps {
   fault: Wait | null = null;
   /** The bootstrap blocker in the latest list, if any. */
   blocker: Wait | null = null;
+  /** Whether the latest lookup failed although this peer was not busy (rule 13.22). */
+  isSourceDown = false;
   #serial = 0;
   #askedAt = longAgo;
   #answeredAt = longAgo;
   #failures = 0;
+  /** Total time by which this peer's steps were late during the pending lookup. */
+  #busyMs = 0;
 
   /** Time at which the latest lookup was sent. */
   get askedAt(): number {
@@ -41,11 +48,6 @@ export class LookUps {
   /** Time at which the discovery source last returned a list or "no such name". */
   get answeredAt(): number {
     return this.#answeredAt;
-  }
-
-  /** Whether the latest lookup returned neither a list nor "no such name". */
-  get isFailing(): boolean {
-    return this.#failures > 0;
   }
 
   nextAt(usualMs: number): number {
@@ -72,6 +74,10 @@ export class LookUps {
     this.#serial = serial;
   }
 
+  onStep(lateMs: number): void {
+    if (this.isPending && lateMs > 0) this.#busyMs = Math.min(this.#busyMs + lateMs, busyMsMax);
+  }
+
   onList(now: number, blocker: string | undefined): void {
     this.#onAnswer(now);
     this.listSerial = this.#serial;
@@ -84,6 +90,8 @@ export class LookUps {
     this.endedSerial = this.#serial;
     this.fault = { code: 'no-list', detail };
     this.#failures++;
+    this.isSourceDown = this.#busyMs < busyMsMax;
+    this.#busyMs = 0;
     if (!isEmpty) return;
     this.#onAnswer(now);
     this.listSerial = 0;
@@ -102,5 +110,7 @@ export class LookUps {
     this.endedSerial = this.#serial;
     this.#answeredAt = now;
     this.#failures = 0;
+    this.#busyMs = 0;
+    this.isSourceDown = false;
   }
 }

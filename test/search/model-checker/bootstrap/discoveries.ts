@@ -50,8 +50,11 @@ export interface Transition {
   readonly outputs: readonly DiscoveryOutput[];
 }
 
-/** These affect only messages, timers and pauses. A missing name costs states, but hides none. */
-const ignoredFields = new Set(['wait', 'wakeAt', 'since', '_outputs']);
+/**
+ * These affect only messages, timers, pauses and failed lookups, which the model does not have. A
+ * missing name costs states, but hides none.
+ */
+const ignoredFields = new Set(['wait', 'wakeAt', 'since', '_outputs', '_busyMs']);
 
 /** The serials in these classes number requests. Every other serial is a threshold for them. */
 const requestClasses = new Set(['Contacts', 'LookUps']);
