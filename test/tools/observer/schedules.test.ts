@@ -86,3 +86,22 @@ test('a voter that does not support the schedules query still counts as respondi
   };
   expect(await world.run(observer.jobs())).toMatchObject({ plannedTotal: 1, unanswered: [] });
 });
+
+test('a scrape does not wait for a paused member, and keeps the other saved runs', async () => {
+  const { world, a, m } = await observedMesh(['a', 'b', 'c', 'm', 'n']);
+  restore(m, { outcome: 'failed', afterMs: 5 });
+  Object.assign(peerParts.get(a).runtime, { runDirectory: {} });
+  const registry = new Registry();
+  registerMetrics(a, registry);
+  const scrapeWithin = async (ms) => {
+    const scrape = registry.getSingleMetricAsString('lockmesh_job_failed');
+    await world.advance(ms);
+    expect(await Promise.race([scrape, 'pending'])).toMatch(/job_name="bill".* 1$/);
+    await world.advance(2_000);
+  };
+  await scrapeWithin(5);
+  world.network.silence('a', 'n');
+  await scrapeWithin(105);
+  await scrapeWithin(5);
+  await world.run(a.close(), 5_000);
+});
