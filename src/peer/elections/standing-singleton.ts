@@ -7,6 +7,7 @@ import type { LeaderCallback } from '../api/election.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
 import { describeNames } from '../api/words.ts';
 import type { BackoffRange } from '../connections/backoff.ts';
+import { traceRun } from '../events/tracing.ts';
 import { singletonWarning } from '../events/warnings.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
@@ -50,11 +51,12 @@ export class StandingSingleton implements RunningSingleton {
   }
 
   async #run({ record, work }: Worker): Promise<void> {
-    const { runtime, warner } = this.#context;
+    const { options, runtime, warner } = this.#context;
     let startedAt = 0;
     const timed: LeaderCallback<unknown> = (term, lock) => {
       startedAt = runtime.monotonic();
-      return work(term, lock);
+      const trace = { peer: options.id, name: this.name, kind: 'worker', signal: term } as const;
+      return traceRun(trace, () => work(term, lock));
     };
     let attempts = 0;
     try {

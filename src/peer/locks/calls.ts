@@ -16,6 +16,7 @@ import type { LockmeshError } from '../api/errors.ts';
 import type { AcquireTrace } from '../api/events.ts';
 import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
+import { isTraced } from '../events/tracing.ts';
 import { after } from '../runtime/alarm.ts';
 import { Call, type CallHandler, type CoreCallHandler, type Outcome } from './call.ts';
 import { captureCallSite } from './call-site.ts';
@@ -118,12 +119,12 @@ export class Calls implements CoreCallHandler {
   obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
   obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
     const { meter } = this.#context.runtime;
-    if (meter === undefined && !isTraced()) return this.#awaitOutcome(request, nullIfBusy);
+    if (meter === undefined && !isTraced(acquiring)) return this.#awaitOutcome(request, nullIfBusy);
     const answer = () => this.#awaitOutcome(request, nullIfBusy);
     // A call that makes several claims in sequence is measured only once.
     const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
     const call = isMeasured ? () => meter.measure(answer) : answer;
-    if (!isTraced()) return call();
+    if (!isTraced(acquiring)) return call();
     const mode = request.semaphore === undefined ? modeOfAll(request.resources) : 'exclusive';
     const trace = { peer: this.#context.options.id, names: namesAskedBy(request), mode };
     return acquiring.tracePromise(call, trace);
@@ -387,15 +388,3 @@ function withCallSite(resolve: (outcome: Outcome) => void): (outcome: Outcome) =
  * subscriber.
  */
 const acquiring = tracingChannel<AcquireTrace, AcquireTrace>('lockmesh:acquire');
-
-/** Returns whether any of the tracing channels has a subscriber. */
-function isTraced(): boolean {
-  const { start, end, asyncStart, asyncEnd, error } = acquiring;
-  return (
-    start.hasSubscribers ||
-    end.hasSubscribers ||
-    asyncStart.hasSubscribers ||
-    asyncEnd.hasSubscribers ||
-    error.hasSubscribers
-  );
-}

@@ -1,22 +1,25 @@
 /** The OpenTelemetry example works with the real SDK. */
 
 import { context, propagation, SpanStatusCode, trace } from '@opentelemetry/api';
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import {
   InMemorySpanExporter,
   NodeTracerProvider,
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-node';
 import { expect, onTestFinished, test } from 'vitest';
-import { traceLocks } from '../../../examples/monitoring/opentelemetry.ts';
+import { traceLocks, traceRuns } from '../../../examples/monitoring/opentelemetry.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
 import { meshOfThree, onePeer } from '../../support/world.ts';
 
 function startTracing() {
   const exporter = new InMemorySpanExporter();
   const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
-  provider.register();
+  const contextManager = new AsyncLocalStorageContextManager();
+  provider.register({ contextManager });
   const tracer = trace.getTracer('billing');
   const stop = traceLocks(tracer);
+  onTestFinished(traceRuns(tracer, contextManager));
   onTestFinished(async () => {
     stop();
     await provider.shutdown();
@@ -74,5 +77,51 @@ test('a span has the error status after a fatal error, but not after close()', a
     { events: [{ attributes: { 'exception.type': 'ERR_PEER_CLOSED' } }], status: { code: UNSET } },
     { status: { code: ERROR } },
     { events: [{ attributes: { 'exception.type': 'ERR_PEER_CLOSED' } }], status: { code: ERROR } },
+  ]);
+});
+
+test('each scheduled run is its own trace, which contains the spans of its work', async () => {
+  const { exporter, tracer } = startTracing();
+  const { peer, world } = await onePeer();
+  const ends = [() => {}, () => Promise.reject(new Error('down')), () => new Promise(() => {})];
+  const work = async ({ signal }) => {
+    await null;
+    tracer.startSpan('query').end();
+    await (ends.shift() ?? untilAborted)(signal);
+  };
+  tracer.startActiveSpan('startup', (span) => {
+    peer.schedule('sync', 10_000, work, { maxHold: 5_000 });
+    span.end();
+  });
+  await world.advance(41_000);
+  await world.run(peer.close());
+
+  const spans = exporter.getFinishedSpans();
+  const traceOf = (root) =>
+    spans
+      .filter((it) => it.spanContext().traceId === root.spanContext().traceId)
+      .map((it) => it.name);
+  const runs = spans.filter(({ name }) => name === 'lockmesh.schedule');
+  const { ERROR, UNSET } = SpanStatusCode;
+  expect(runs.map(({ status }) => status.code)).toEqual([UNSET, ERROR, ERROR, UNSET]);
+  expect(runs.map(traceOf)).toEqual(Array(4).fill(['query', 'lockmesh.schedule']));
+  expect(traceOf(spans[0])).toEqual(['startup']);
+});
+
+test.each(['stop', 'close'])("a worker's error is an error span, but %s() is not", async (how) => {
+  const { exporter } = startTracing();
+  const { peer, world } = await onePeer();
+  let starts = 0;
+  const work = async ({ signal }) => {
+    if (++starts > 1) await untilAborted(signal);
+    throw new Error('the request failed');
+  };
+  const worker = peer.singleton('poller', work, { per: 'always' });
+  await world.advance(1_000);
+  await world.run(how === 'stop' ? worker.stop() : peer.close());
+  const runs = exporter.getFinishedSpans().filter(({ name }) => name === 'lockmesh.worker');
+  expect(runs.map(({ status }) => status.code)).toEqual([
+    SpanStatusCode.ERROR,
+    SpanStatusCode.UNSET,
   ]);
 });

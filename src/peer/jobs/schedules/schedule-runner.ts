@@ -5,7 +5,7 @@
  */
 
 import { unreachable } from '../../../protocol/model/assert.ts';
-import type { Lock } from '../../api/lock.ts';
+import { traceRun } from '../../events/tracing.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
 import { describeFailure, errorMax } from '../records/describe-failure.ts';
@@ -169,15 +169,17 @@ export class ScheduleRunner {
 
   /** Runs the work. Resolves as soon as the lock is lost, even if the work continues. */
   async #work(stepContext: StepContext, run: Attempt): Promise<Attempt> {
-    const { calls, life, runtime, warner } = this.#context;
-    const { work } = this.#job;
+    const { calls, life, options, runtime, warner } = this.#context;
+    const { name, work } = this.#job;
     const { attempt, fire, next } = run;
     const startedMs = runtime.monotonic();
     const tookMs = (): number => Math.round(runtime.monotonic() - startedMs);
-    const start = ({ signal, token }: Lock): unknown => {
-      return work({ due: dateOf(fire), attempt, signal, token });
-    };
-    const result = calls.scope.run(stepContext.lock, start, { abortsOnError: true });
+    const { lock } = stepContext;
+    const { signal, token } = lock;
+    const due = dateOf(fire);
+    const start = (): unknown => work({ due, attempt, signal, token });
+    const trace = { peer: options.id, name, kind: 'schedule', signal, due, attempt } as const;
+    const result = traceRun(trace, () => calls.scope.run(lock, start, { abortsOnError: true }));
     const reminder = whileOverdue(runtime, next, () => warner.warn(hungWarning(run)));
     try {
       await result;
