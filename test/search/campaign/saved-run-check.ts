@@ -56,7 +56,14 @@ export class SavedRunCheck {
     return lines.at(-1) ?? null;
   }
 
-  /** What an instance must use when the voters have no record. */
+  /** Whether the file has a later attempt than the voters' record. */
+  isAheadOf(voted: Attempt | null): boolean {
+    const run = this.latest()?.run;
+    if (!run) return false;
+    return voted === null || (run.fire - voted.fire || run.attempt - voted.attempt) > 0;
+  }
+
+  /** What an instance must use when the voters have no current record. */
   restore(): Attempt | null {
     const run = this.latest()?.run;
     if (!run) return null;

@@ -73,7 +73,7 @@ export class ScheduleCheck {
   #forgotten = 0;
   /** What a quorum has last had. */
   #record: Attempt | null = null;
-  /** Whether the voters had no record, so that `#record` is that of the file. */
+  /** Whether the voters had no current record, so that `#record` is that of the file. */
   #isFromFile = false;
   /** When each start and each outcome was first written, in true time. */
   readonly #writtenAt = new Map<string, number>();
@@ -93,10 +93,13 @@ export class ScheduleCheck {
       if (caller && claim.asked.resources[0]?.name === name) caller.claim = claim;
     });
     const calls = new WeakMap<CoreView, number>();
+    const reads = new WeakSet<CoreView>();
     model.recording.push((core, call) => {
       const caller = callerOf(core);
       if (caller === undefined || call.name !== recordName('last', name)) return;
       calls.set(core, call.claim);
+      if (call.type === 'read') reads.add(core);
+      else reads.delete(core);
       const written: Attempt | null = call.type === 'read' ? null : JSON.parse(call.value);
       if (written === null || this.#writtenAt.has(keyOf(written))) return;
       this.#writtenAt.set(keyOf(written), run.sim.now);
@@ -115,10 +118,10 @@ export class ScheduleCheck {
       losses = effects.of('records lost in a founding') + effects.of('records lost with a quorum');
       const caller = callerOf(core);
       if (caller === undefined || calls.get(core) !== output.claim) return;
-      const record: Attempt | null = output.record
-        ? JSON.parse(output.record.value)
-        : this.#saved.restore();
-      this.#isFromFile = record !== null && output.record === null;
+      const voted: Attempt | null = output.record && JSON.parse(output.record.value);
+      const isOutdated = reads.has(core) && this.#saved.isAheadOf(voted);
+      const record = output.record === null || isOutdated ? this.#saved.restore() : voted;
+      this.#isFromFile = record !== voted;
       // The file makes up for a lost record, so that loss excuses nothing.
       if (losses > before && this.mayLoseRecord && !this.#isFromFile) this.#onLoss();
       if (record?.end) this.#saved.require(record);
@@ -232,7 +235,10 @@ export class ScheduleCheck {
     const { sim } = this.#run;
     const last = this.#recordFor(caller);
     const what = `${caller.process.id} writes attempt ${attempt} of ${fire}`;
-    this.#check('once', fire === dueOf(caller), `${what}, which is not the latest due time`);
+    // A retry outlasts a change of the cron expression (rule 15.15).
+    const isRetry = last?.fire === fire && caller.process.wall() < last.next;
+    const isDue = isRetry || fire === dueOf(caller);
+    this.#check('once', isDue, `${what}, which is not the latest due time`);
     const allowed = Math.min(caller.retries, last?.fire === fire ? last.retries : Infinity);
     const attemptsMax = last?.fire === fire ? attemptsOf(caller, last) : allowed + 1;
     this.#check('once', attempt <= attemptsMax, `${what}, with ${allowed} retries`);
@@ -323,7 +329,9 @@ function keyOf({ attempt, end, fire, peer, startedAt }: Attempt): string {
 function attemptsOf({ calledAt, catchUp = 0, retries }: Caller, last: Attempt): number {
   const allowed = Math.min(retries, last.retries);
   const isOwed = last.isRestored === true && catchUp > 0 && calledAt - last.fire < catchUp;
-  return 1 + allowed + (allowed > 0 ? freeAttemptsOf(last) : 0) + Number(isOwed);
+  return (
+    1 + allowed + (allowed > 0 ? freeAttemptsOf(last) : 0) + Number(last.hasExtraAttempt ?? isOwed)
+  );
 }
 
 function freeAttemptsOf({ interruptions = 0 }: Attempt): number {

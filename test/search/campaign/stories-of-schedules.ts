@@ -8,6 +8,7 @@ import type { Run } from './run.ts';
 import { runFilesOf } from './saved-run-check.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 import { close } from './stories-of-ordinary-days.ts';
+import { storiesOfSavedRuns } from './stories-of-saved-runs.ts';
 import { singleJobs } from './stories-of-single-jobs.ts';
 import { calm, crash, cut, type Story, threeWithClocks } from './story.ts';
 
@@ -127,6 +128,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     discovery: folder,
   },
   ...singleJobs,
+  ...storiesOfSavedRuns,
 };
 
 export const storiesOfSchedules: Readonly<Record<string, Story>> = {

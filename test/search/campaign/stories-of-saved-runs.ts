@@ -1,0 +1,219 @@
+/** Stories of one job whose disk stalls, whose expression changes, or whose clock is wrong. */
+
+import type { Schedule, ScheduleOptions } from '../../../src/peer/api/schedule.ts';
+import { healthAfter } from '../../../src/peer/jobs/records/job-health.ts';
+import { peerParts } from '../../../src/peer/peer-parts.ts';
+import { DiskQueue } from '../../../src/peer/runtime/disk-queue.ts';
+import type { SimProcess } from '../../../src/sim/index.ts';
+import type { Process } from '../../../src/sim/world/process.ts';
+import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
+import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { isAlive } from './job-terms.ts';
+import { runFilesOf } from './saved-run-check.ts';
+
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
+
+/** A job that each process schedules with the settings at its start. */
+class Job {
+  when: string | number = dayMs;
+  options: ScheduleOptions = { catchUp: dayMs };
+  fails = false;
+  readonly starts: { readonly due: number; readonly attempt: number }[] = [];
+  readonly #run: DeployedRun;
+  readonly #schedules = new Map<Schedule, SimProcess>();
+
+  constructor(run: DeployedRun) {
+    this.#run = run;
+  }
+
+  async deploy(count: number = this.#run.sim.random.pick([1, 2, 3])): Promise<void> {
+    await this.#run.warm(count);
+    this.#run.deployment.run((process) => {
+      const schedule = process.peer.schedule(
+        'bill',
+        this.when,
+        ({ attempt, due }) => {
+          const isRepeat = this.starts.some((it) => it.due === +due && it.attempt === attempt);
+          this.#run.check('schedule-once', !isRepeat, `Attempt ${attempt} of ${+due} is repeated`);
+          this.starts.push({ due: +due, attempt });
+          if (this.fails) throw new Error('The work fails');
+        },
+        this.options,
+      );
+      this.#schedules.set(schedule, process);
+    });
+    await this.#run.pass(2);
+  }
+
+  /** Crashes all instances, and starts them again after `meanwhile`. */
+  async restart(meanwhile?: () => unknown): Promise<void> {
+    const { instances } = this.#run.deployment;
+    for (const node of instances) node.crash();
+    await meanwhile?.();
+    await Promise.all(instances.map((node) => node.restart()));
+    await this.#run.until(() => instances.every(isReady), 60);
+    await this.#run.pass(2, 4);
+  }
+
+  /** Waits until the clock next shows this second of a minute. */
+  atSecond(second: number): Promise<void> {
+    const { sim } = this.#run;
+    const wall = sim.nodes[0]?.clock.wall ?? 0;
+    return sim.sleep(minuteMs - ((wall - second * 1_000) % minuteMs));
+  }
+
+  requireStarts(count: number): void {
+    const what = `Expected ${count} starts, but saw ${JSON.stringify(this.starts)}`;
+    this.#run.check('schedule-once', this.starts.length <= count, what);
+    this.#run.check('schedule-done', this.starts.length >= count, what);
+  }
+
+  async stop(): Promise<void> {
+    const running = [...this.#schedules].filter(([, it]) => isAlive(this.#run.sim, it));
+    await Promise.all(running.map(([schedule, { sleep }]) => sleep(0).then(schedule.stop)));
+  }
+}
+
+/** Gives each new process the real disk queue. @returns a function that stalls the disk */
+function stallingDisk({ sim }: DeployedRun): (ms: number) => void {
+  const files = runFilesOf(sim);
+  if (files === undefined) throw new Error('The story needs single-host mode');
+  const directoryOf = files.directoryOf.bind(files);
+  let stalledUntil = 0;
+  files.directoryOf = (actor) => {
+    const sleep = (ms: number, callback: () => void) => (actor as Process).sleep(ms, callback);
+    const queue = new DiskQueue(sleep);
+    const queued = <T>(call: () => Promise<T>): Promise<T> => {
+      return queue.run(async () => {
+        await new Promise<void>((resolve) => sleep(Math.max(0, stalledUntil - sim.now), resolve));
+        return call();
+      });
+    };
+    const directory = directoryOf(actor);
+    return {
+      ...directory,
+      list: (name) => queued(() => directory.list(name)),
+      read: (name) => queued(() => directory.read(name)),
+      append: (name, text) => queued(() => directory.append(name, text)),
+    };
+  };
+  return (ms) => {
+    stalledUntil = sim.now + ms;
+  };
+}
+
+function story(play: (run: DeployedRun, job: Job) => Promise<void>): DeployedStory {
+  return {
+    discovery: { source: 'folder' },
+    holdsNothing: true,
+    isBrief: true,
+    async play(run) {
+      const job = new Job(run);
+      await play(run, job);
+      await job.stop();
+    },
+  };
+}
+
+export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
+  // The disk stalls at some call of a run, and again during a restart (rules 15.20 and 15.26).
+  'schedule-stalled-disk': story(async (run, job) => {
+    const stall = stallingDisk(run);
+    job.when = minuteMs;
+    await job.deploy();
+    await job.atSecond(59);
+    const before = job.starts.length;
+    let calls = run.sim.random.pick([1, 2, 3, 4, 5, 6]);
+    const onCall = () => --calls === 0 && stall(run.ms(5, 15));
+    Object.assign(runFilesOf(run.sim) ?? {}, { onCall });
+    await job.atSecond(3);
+    job.requireStarts(before + 1);
+    await job.atSecond(35);
+    await job.restart(() => stall(run.ms(3, 12)));
+    await job.atSecond(3);
+    job.requireStarts(before + 2);
+  }),
+  // Two retries and the extra attempt follow a restart with a new timetable (rules 15.15, 15.20).
+  'schedule-moved-with-retries': story(async (run, job) => {
+    job.options = { catchUp: dayMs, retries: 2, retryDelay: 4_000 };
+    job.fails = true;
+    await job.deploy();
+    job.when = run.sim.random.pick(['1 0 0 * * *', '0 23 * * *', '0 9 * * MON']);
+    job.options = { ...job.options, timezone: run.sim.random.pick(['UTC', 'Asia/Kolkata']) };
+    await job.restart();
+    await run.pass(90);
+    job.requireStarts(4);
+  }),
+  // Rule 15.16.
+  'schedule-more-frequent': story(async (_run, job) => {
+    await job.deploy();
+    await job.atSecond(10);
+    job.when = '* * * * *';
+    await job.restart();
+    job.requireStarts(1);
+    await job.restart(() => job.atSecond(10));
+    job.requireStarts(2);
+  }),
+  // The clock is corrected while the service runs, or by the next boot (rule 15.18).
+  'schedule-wrong-boot-clock': story(async (run, job) => {
+    const { random } = run.sim;
+    await job.deploy(1);
+    const { clock } = run.pick('voter');
+    const ms = random.pick([-300, -2, 2, 300]) * dayMs;
+    await run.pass(10, 20);
+    // After a full shutdown, tokens follow the wall clock, so they are not ordered between these
+    // meshes (rule 13.7). There is only one process, so nothing else is excused.
+    run.deployment.allowTwoMeshes(3_600_000);
+    await job.restart(() => clock.jump(ms));
+    if (random.chance(0.5)) clock.jump(-ms);
+    else await job.restart(() => clock.jump(-ms));
+    await run.pass(15);
+    job.requireStarts(2);
+  }),
+  // The only survivor was paused during the last run (rule 15.20).
+  'schedule-outdated-survivor': story(async (run, job) => {
+    job.when = minuteMs;
+    await job.deploy(2);
+    await job.atSecond(40);
+    const before = job.starts.length;
+    const voter = run.pick('voter');
+    run.pick('member').pause(run.ms(25, 35));
+    await job.atSecond(2);
+    run.crash(voter, run.ms(20, 25));
+    await job.atSecond(40);
+    job.requireStarts(before + 1);
+  }),
+  // Every run fails, so the count must grow across instances and restarts (rules 15.27, 15.28).
+  'schedule-keeps-failing': story(async (run, job) => {
+    job.when = 10_000;
+    job.fails = true;
+    await job.deploy();
+    await job.atSecond(32);
+    await job.restart();
+    let throws = 0;
+    const work = () => Promise.reject(new Error(`Failure ${++throws}`));
+    await Promise.all(
+      run.deployment.instances.map((node) =>
+        node.run(async ({ peer, sleep }) => {
+          const worker = peer.singleton('poller', work, { per: 'always' });
+          await sleep(15_000);
+          await worker.stop();
+        }),
+      ),
+    );
+    await job.stop();
+    const counts = await run.pick('voter').run(({ peer }) => failureCounts(peer));
+    const what = `The mesh counts ${[...counts]}, not ${job.starts.length} and ${throws}`;
+    // Stopping a worker can cancel the recording of its last failure.
+    const isCounted =
+      counts.get('bill') === job.starts.length && (counts.get('poller') ?? 0) >= throws - 1;
+    run.check('schedule-health', isCounted, what);
+  }),
+};
+
+function failureCounts(peer: SimProcess['peer']): Map<string, number> {
+  const parts = peerParts.get(peer);
+  const runs = parts ? knownRuns(parts.core.driver, parts.runtime.monotonic()) : [];
+  return new Map(runs.map((run) => [run.job, healthAfter(run).failures]));
+}
