@@ -14,7 +14,6 @@ import type { Orders, Setup } from './instance.ts';
 
 interface Load extends Pick<Stage, 'say'> {
   readonly library: string;
-  readonly savesRuns: boolean;
   readonly jobs: number;
   readonly instances: number;
 }
@@ -38,7 +37,7 @@ export function measureDueTimes(load: Load): Promise<Raw> {
 }
 
 async function measure(load: Load, children: Children, fail: (error: Error) => void): Promise<Raw> {
-  const { instances, jobs, library, savesRuns, say } = load;
+  const { instances, jobs, library, say } = load;
   let due = Math.ceil(Date.now() / hourMs) * hourMs;
   const setup: Setup = { library, directory: children.folder, offsetMs: due - Date.now() };
   const all = Array.from({ length: instances }, (_, at) => {
@@ -70,11 +69,9 @@ async function measure(load: Load, children: Children, fail: (error: Error) => v
     const ran = results.flatMap((it) => it.ran);
     assert.equal(new Set(ran).size, jobs, 'Some jobs did not run');
     assert.equal(ran.length, jobs, 'Some jobs ran twice');
-    if (savesRuns) {
-      const runs = join(children.folder, 'runs');
-      const tidy = readdirSync(runs).filter((hash) => readdirSync(join(runs, hash)).length === 1);
-      assert.equal(tidy.length, jobs, `Only ${tidy.length} jobs have exactly one file`);
-    }
+    const runs = join(children.folder, 'runs');
+    const tidy = readdirSync(runs).filter((hash) => readdirSync(join(runs, hash)).length === 1);
+    assert.equal(tidy.length, jobs, `Only ${tidy.length} jobs have exactly one file`);
     figures[`${name}.cpuMs`] = sum(results.map((it) => it.cpuMs));
     figures[`${name}.turnMs`] = Math.max(...results.map((it) => it.turnMs));
   }

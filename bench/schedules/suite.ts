@@ -1,4 +1,4 @@
-/** The suite schedules: the cost of jobs that are due together, compared with release 0.3.0. */
+/** The suite schedules: the cost of jobs that are due together, compared with release 0.4.0. */
 
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
@@ -11,8 +11,8 @@ import { ratio, takeRound } from '../steps.ts';
 import { aligned, fixed } from '../text.ts';
 import { dueTimes, measureDueTimes } from './measure.ts';
 
-/** The last release without saved runs. */
-const baseline = 'ff235ef4';
+/** The last release that saved runs with synchronous calls. */
+const baseline = '29054ce6';
 
 export async function runSchedules(
   { measures, quick, rounds: roundCount }: ScheduleFlags,
@@ -31,7 +31,6 @@ export async function runSchedules(
       const load = {
         ...size,
         library: pathToFileURL(entry).href,
-        savesRuns: side === 'today',
         say,
       };
       return { name: `${size.jobs}.${size.instances}.${side}`, take: () => measureDueTimes(load) };
@@ -63,6 +62,6 @@ export async function runSchedules(
   });
   const head = ['in ms', 'longest turn', baseline, 'CPU', baseline, 'CPU ratio', 'CPU per job'];
   say(`\n${aligned([head, ...rows])}`);
-  say('Goals for 2,000 jobs: no turn over 500 ms, and a CPU ratio of at most 2.');
+  say('Goals for 2,000 jobs: no turn over 500 ms, and a CPU ratio of at most 1.5.');
   return { medians };
 }
