@@ -28,7 +28,7 @@ Usage: npm run test:faults -- [FLAG…] [NODE…]
                   kinds: all kinds of lock, without faults
                   scenarios: single faults with a known outcome
                   changes: all kinds of lock, while the voters change 100 times
-                  jobs: a week of README's job, and 5,000 jobs that are due at once
+                  jobs: a week of a nightly job, and 5,000 jobs that are due at once
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
                   ordinary-day: deploys, pauses and NAT, which must not stop the mesh
