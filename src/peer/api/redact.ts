@@ -1,17 +1,18 @@
 /** Removes passwords from the URLs in a string. This file also runs in a browser. */
 
 /**
- * The start of a URL, up to its password. Digits that are followed by a path, a comma or a quote
- * are a port instead.
+ * The start of a URL, up to its password. Digits that are followed by a path or a quote are a
+ * port instead.
  */
-const beforePassword = /:\/\/[^/:[]*:(?!\d{1,5}[/,"'])/;
+const beforePassword = /:\/\/[^/:["]*:(?!\d{1,5}[/"])/;
 
-/** A query parameter, as in PostgreSQL and JDBC URLs. */
-const passwordParameter = /([?&;]\w{0,30}(?:password|pwd)=)[^&]+/gi;
+/** A query parameter, or a JDBC property, whose value may contain any separator. */
+const passwordParameter =
+  /([?&][\w.-]{0,40}(?:password|pwd)=)[^&\s]+|(;\w{0,40}(?:password|pwd)=)\S+/gi;
 
 /** Call this before truncating, because a truncated URL no longer shows where its password ends. */
 export function redact(text: string): string {
-  return text.replace(/:\/\/\S+/g, (url) => redactUserInfo(url.replace(passwordParameter, '$1…')));
+  return text.replace(passwordParameter, '$1$2…').replace(/:\/\/\S+/g, redactUserInfo);
 }
 
 function redactUserInfo(url: string): string {

@@ -13,6 +13,9 @@ test.each([
   ['smtp://me@a.test:se@sa/m:e@b.test', 'smtp://me@a.test:…@b.test'],
   ['postgres://db/app?password=se@same&ssl=1', 'postgres://db/app?password=…&ssl=1'],
   ['["http://a:80","mysql://b:sesame@c"]', '["http://a:80","mysql://b:…@c"]'],
+  ['GET /login?db.password=sesame failed', 'GET /login?db.password=… failed'],
+  ['postgres://app:12,sesame@db', 'postgres://app:…@db'],
+  ['jdbc:sqlserver://db;password=se&same', 'jdbc:sqlserver://db;password=…'],
 ])('%s is shown as %s', (text, shown) => {
   expect(redact(text)).toBe(shown);
 });
@@ -22,6 +25,7 @@ test.each([
   'at file:///C:/app/node_modules/@scope/name/index.js:1:2',
   'http://[::1]:80/@me',
   'ssh://git@a.test:22/repo',
+  '{"url":"http://api","user":"me@a.test"}',
 ])('%s is unchanged', (text) => {
   expect(redact(text)).toBe(text);
 });

@@ -282,3 +282,27 @@ test('the extra attempt follows the remaining retries, and happens only once', a
   expect((await start(options)).starts).toEqual(['0#2 at 62', '0#3 at 66', '0#4 at 82']);
   expect((await start({ ...options, retryDelay: 0 })).starts).toEqual([]);
 });
+
+test('an outcome is saved right away if the disk has recovered during the work', async () => {
+  const { pass, runDirectory, start } = host();
+  pass(hour - 30_000);
+  runDirectory.list.mockRejectedValue(errorWith('ETIMEDOUT'));
+  const work = (_run, peer) => {
+    runDirectory.list.mockReset();
+    void peer.close({ drain: 5_000 });
+  };
+  expect((await start({ work })).starts).toHaveLength(1);
+  expect((await start()).starts).toEqual([]);
+});
+
+test.each(['list', 'append'])('a slow %s call does not use up maxHold', async (call) => {
+  const done = async () => [];
+  const runDirectory = { list: done, createDirectory: done, append: done, flush: done };
+  const mesh = await onePeer({}, { runDirectory });
+  const { starts, warnings } = scheduleOn(mesh, 60_000, { maxHold: 4_000 });
+  await mesh.world.advance(1_000);
+  runDirectory[call] = hang;
+  await mesh.world.advance(70_000);
+  expect(starts).toEqual([call === 'list' ? '60#1 at 62' : '60#1 at 61']);
+  expect(new Set(warnings().map(({ type }) => type))).toEqual(new Set(['records']));
+});

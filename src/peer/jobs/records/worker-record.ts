@@ -13,7 +13,7 @@ import { recordName } from './record-names.ts';
 
 /**
  * A failure expires after `ms` plus the duration of the failed run, up to `runMsMax`. A worker that
- * always fails with a slow timeout therefore never looks healthy.
+ * always fails with a slow timeout therefore stays listed during its next run.
  */
 const expiry = { ms: 60_000, runMsMax: 600_000 };
 

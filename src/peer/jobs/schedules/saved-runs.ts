@@ -84,8 +84,7 @@ export class SavedRuns {
       const names = (await this.#directory.list(hash)).filter((it) => /^[1-9]\d{0,14}$/.test(it));
       numbers = names.map(Number).sort((one, other) => other - one);
     } catch (error) {
-      onError(error);
-      return { hash, latest: null, target: null, numbers, unreadable };
+      return this.unreadableLog(hash, error);
     }
     let target: number | null = (numbers[0] ?? 0) + 1;
     let latest: SavedRun | null = null;
@@ -105,6 +104,12 @@ export class SavedRuns {
       if (latest !== null) break;
     }
     return { hash, latest, target, numbers, unreadable };
+  }
+
+  /** Returns the log of a job whose files are unknown. */
+  unreadableLog(hash: string, error: unknown): RunLog {
+    const unreadable = { path: `${this.#directory.path}/${hash}`, error };
+    return { hash, latest: null, target: null, numbers: [], unreadable };
   }
 
   /**
@@ -129,7 +134,7 @@ export class SavedRuns {
       if (target !== numbers[0]) await this.#directory.createDirectory(hash);
       await this.#directory.append(`${hash}/${target}`, line);
     } catch (error) {
-      this.#warnUnsaved(job, error);
+      this.warnUnsaved(job, error);
       return false;
     }
     const older = numbers.filter((number) => number < target);
@@ -156,7 +161,7 @@ export class SavedRuns {
       } catch (error) {
         // A later holder has already replaced the file.
         if (codeOf(error) === 'ENOENT') continue;
-        this.#warnUnsaved(job, error);
+        this.warnUnsaved(job, error);
         // Keep the oldest file, because it is the last one that was flushed successfully.
         await this.#remove(hash, older.slice(0, -1));
       }
@@ -195,7 +200,7 @@ export class SavedRuns {
     for (const number of numbers) await this.#directory.remove(`${hash}/${number}`).catch(ignore);
   }
 
-  #warnUnsaved(job: string, error: unknown): void {
+  warnUnsaved(job: string, error: unknown): void {
     this.#context.warner.warnSeldom(unsavedWarning(job, this.#directory.path, error), 'unsaved');
   }
 }

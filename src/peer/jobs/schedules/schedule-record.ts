@@ -1,13 +1,14 @@
 /** Reads and writes a schedule's last run on the voters and, in single-host mode, in a file. */
 
 import type { HeldLock } from '../../locks/held-lock.ts';
+import { wait } from '../../runtime/wait.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { keptMs } from '../records/record-access.ts';
 import { recordName } from '../records/record-names.ts';
 import { dayMs } from '../singletons/job-record.ts';
 import { type Situation, supersedes } from './next-step.ts';
-import { mayRecover, type RunLog } from './saved-runs.ts';
-import { unreadableWarning } from './schedule-warnings.ts';
+import { mayRecover, type RunLog, type SavedRuns } from './saved-runs.ts';
+import { slowDiskError, unreadableWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
 const oldVoters =
@@ -16,6 +17,7 @@ const oldVoters =
 
 const saveAgainMsMax = 600_000;
 const readAgainMsMax = 10_000;
+const ticksMax = 5;
 
 interface Reading extends Pick<Situation, 'ageMs' | 'last'> {
   /** Set if the voters have no record, and the file is unreadable for the moment. */
@@ -33,7 +35,8 @@ export class ScheduleRecord {
   readonly #name: string;
   readonly #hash: string;
   /** The result of the last file read, and the token of the lock that was held for it. */
-  #lastRead: { readonly token: number; readonly log: RunLog } | null = null;
+  #lastRead: { readonly token: number; log: RunLog } | null = null;
+  #lastSave = Promise.resolve(true);
 
   constructor(context: ScheduleContext, job: ScheduledJob) {
     this.#context = context;
@@ -57,8 +60,8 @@ export class ScheduleRecord {
    * file has a later attempt: a new mesh may have copied an outdated record (rule 15.20).
    */
   async read(lock: HeldLock, signal: AbortSignal): Promise<Reading> {
-    const { pacer, records, runtime, savedRuns, warner } = this.#context;
-    const log = savedRuns && (await pacer.onDisk(savedRuns.read(this.#hash)));
+    const { records, runtime, savedRuns, warner } = this.#context;
+    const log = savedRuns && (await this.#readLog(savedRuns));
     // If the lock is still held, the log cannot contain a later holder's line.
     lock.throwIfLost();
     this.#lastRead = log && { token: lock.token, log };
@@ -99,14 +102,50 @@ export class ScheduleRecord {
   /** Saves the run if it is not in the file. Call `read` first, under this lock. Never rejects. */
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { pacer, savedRuns } = this.#context;
-    if (savedRuns === null || this.#lastRead?.token !== lock.token) return;
-    const { saved } = this;
-    const isSameState = run?.end?.outcome === saved?.end?.outcome && run?.next === saved?.next;
-    const hasRun = isSameAttempt(run, saved) && isSameState;
-    if (hasRun || (await pacer.onDisk(savedRuns.save(this.#lastRead.log, lock, run)))) {
-      this.saved = run;
-      this.#failedSaves = 0;
-    } else this.#failedSaves += 1;
+    const lastRead = this.#lastRead;
+    if (savedRuns === null || lastRead?.token !== lock.token) return;
+    const append = async (): Promise<boolean> => {
+      if (isSameState(run, this.saved)) return true;
+      // The disk may have recovered during the work, and a closing peer gets no later chance.
+      if (lastRead.log.target === null) {
+        const log = await savedRuns.read(this.#hash);
+        const latest = log.latest?.run;
+        const isOutdated = latest && supersedes(latest, run, this.#context.runtime.wall());
+        if (isOutdated || !this.isWritable(lock)) return false;
+        lastRead.log = log;
+      }
+      return savedRuns.save(lastRead.log, lock, run);
+    };
+    // An earlier save may still be pending, and its line must come first.
+    this.#lastSave = this.#lastSave.then(async () => {
+      const isSaved = await pacer.onDisk(append());
+      if (isSaved) this.saved = run;
+      return isSaved;
+    });
+    const isSaved = await this.#withinMaxHold(this.#lastSave);
+    if (isSaved === undefined) savedRuns.warnUnsaved(lock.name, slowDiskError());
+    this.#failedSaves = isSaved ? 0 : this.#failedSaves + 1;
+  }
+
+  /**
+   * Waits for a disk task, or returns `undefined` after a quarter of `maxHold`. A slow disk would
+   * otherwise use up the attempt. As in `DiskQueue`, a pause counts as only one tick (rule 15.26).
+   */
+  async #withinMaxHold<T>(task: Promise<T>): Promise<T | undefined> {
+    if (this.#job.maxHoldMs === Infinity) return task;
+    const tick = { runtime: this.#context.runtime, ms: this.#job.maxHoldMs / 4 / ticksMax };
+    for (let ticks = 0; ticks < ticksMax; ticks++) {
+      const result = await wait<T>(tick, (resolve) => void task.then(resolve));
+      if (result !== undefined) return result;
+    }
+    return undefined;
+  }
+
+  async #readLog(savedRuns: SavedRuns): Promise<RunLog> {
+    const reading = this.#context.pacer.onDisk(savedRuns.read(this.#hash));
+    return (
+      (await this.#withinMaxHold(reading)) ?? savedRuns.unreadableLog(this.#hash, slowDiskError())
+    );
   }
 
   /**
@@ -130,4 +169,12 @@ export class ScheduleRecord {
 
 export function isSameAttempt(one: LastRun | null, other: LastRun | null): boolean {
   return one?.peer === other?.peer && one?.fire === other?.fire && one?.attempt === other?.attempt;
+}
+
+function isSameState(one: LastRun | null, other: LastRun | null): boolean {
+  return (
+    isSameAttempt(one, other) &&
+    one?.end?.outcome === other?.end?.outcome &&
+    one?.next === other?.next
+  );
 }

@@ -38,6 +38,11 @@ export function interruptedError(peer: string, hasMaxHold: boolean): Error {
   return new Error(`The run was interrupted because ${peer} ${why}. See that instance's log`);
 }
 
+export function slowDiskError(): Error {
+  const message = "the disk or Node's thread pool is too slow for the job's maxHold";
+  return Object.assign(new Error(message), { code: 'ETIMEDOUT' });
+}
+
 export function missedWarning(job: string, first: number, due: number): PeerWarning {
   const message =
     `Job ${describeNames([job])} skipped one or more runs, starting with the run scheduled for ` +
@@ -104,7 +109,8 @@ export function unreadableWarning(job: string, path: string, cause: unknown): Pe
     `Cannot read the last run of job ${describeNames([job])} from ${path}: ` +
     `${messageOf(cause)}. The job is still scheduled, but its last run might be repeated, ` +
     'and a failed or interrupted run might not be retried. The next run will overwrite ' +
-    'the file. If this warning repeats, check the disk.';
+    'the file. If this warning repeats, check the disk. After a full shutdown, a temporary ' +
+    'error only delays catch-up and retries.';
   return { type: 'records', message, cause, job };
 }
 
