@@ -10,10 +10,16 @@
 const checksMax = 10;
 const checkMs = 100;
 
+/**
+ * Results are delivered in batches of up to this size, so that the jobs continue in the same turn
+ * and their messages share a frame.
+ */
+const batchMax = 32;
+
 type SetTimer = (ms: number, callback: () => void) => unknown;
 
 interface QueuedCall {
-  start(): Promise<void>;
+  start(): Promise<unknown>;
   reject(error: Error): void;
 }
 
@@ -21,6 +27,8 @@ export class DiskQueue {
   readonly #setTimer: SetTimer;
   /** The first call is in progress. */
   readonly #calls = new Set<QueuedCall>();
+  /** Functions that deliver the results of finished calls. */
+  readonly #results: (() => void)[] = [];
   /** Number of checks since a call last returned. */
   #checks = 0;
   #hasTimer = false;
@@ -38,7 +46,8 @@ export class DiskQueue {
   run<T>(call: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#checks === checksMax) return reject(stalledError());
-      this.#calls.add({ start: () => call().then(resolve, reject), reject });
+      const start = () => call().then((value) => this.#results.push(() => resolve(value)), reject);
+      this.#calls.add({ start, reject });
       if (this.#calls.size === 1) void this.#runAll();
     });
   }
@@ -49,13 +58,19 @@ export class DiskQueue {
       await call.start();
       this.#calls.delete(call);
       this.#checks = 0;
+      if (this.#calls.size === 0 || this.#results.length === batchMax) this.#deliver();
     }
+  }
+
+  #deliver(): void {
+    for (const deliver of this.#results.splice(0)) deliver();
   }
 
   #scheduleCheck(): void {
     this.#hasTimer = true;
     this.#setTimer(checkMs, () => {
       this.#hasTimer = false;
+      this.#deliver();
       if (this.#calls.size === 0) return;
       if (++this.#checks < checksMax) return this.#scheduleCheck();
       for (const { reject } of this.#calls) reject(stalledError());

@@ -3,15 +3,20 @@
  * thread together use at most two threads of the pool: one to flush, and one for everything else.
  */
 
-import { appendFile, mkdir, readdir, readFile } from 'node:fs';
+import { mkdir, readdir } from 'node:fs';
 import { open, rmdir, unlink } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { codeOf } from '../api/words.ts';
 import { DiskQueue } from './disk-queue.ts';
 import { nodeTimers } from './node-timers.ts';
+import { called, OpenFiles } from './open-files.ts';
 import type { Directory } from './runtime.ts';
 
 const disk = new DiskQueue((ms, callback) => nodeTimers.setTimeout(callback, ms).unref());
+
+const files = new OpenFiles();
+const openMs = 500;
+let isCloseDue = false;
 
 /** Flushes have no time limit, because no job waits for them, and a healthy one can be slow. */
 let lastFlush: Promise<unknown> = Promise.resolve();
@@ -26,7 +31,7 @@ export class RunDirectory implements Directory {
 
   async list(name: string): Promise<readonly string[]> {
     try {
-      return await enqueue<string[]>((done) => readdir(this.#pathOf(name), done));
+      return await disk.run(() => called<string[]>((done) => readdir(this.#pathOf(name), done)));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return [];
       throw error;
@@ -34,11 +39,13 @@ export class RunDirectory implements Directory {
   }
 
   read(name: string): Promise<string> {
-    return enqueue<string>((done) => readFile(this.#pathOf(name), 'utf8', done));
+    return disk.run(() => files.read(this.#pathOf(name)).finally(closeFilesSoon));
   }
 
   /** Never creates the discovery directory, because only discovery checks its owner and mode. */
   async createDirectory(name: string): Promise<void> {
+    // If the directory was deleted, a new file can get the name of one that is still open.
+    files.retire(`${this.#pathOf(name)}/`);
     try {
       await createIfMissing(this.#pathOf(name));
     } catch (error) {
@@ -49,7 +56,7 @@ export class RunDirectory implements Directory {
   }
 
   append(name: string, text: string): Promise<void> {
-    return enqueue<void>((done) => appendFile(this.#pathOf(name), text, { mode: 0o600 }, done));
+    return disk.run(() => files.append(this.#pathOf(name), text));
   }
 
   flush(name: string): Promise<void> {
@@ -77,17 +84,22 @@ export class RunDirectory implements Directory {
 
 async function createIfMissing(path: string): Promise<void> {
   try {
-    await enqueue<void>((done) => mkdir(path, 0o700, done));
+    await disk.run(() => called<void>((done) => mkdir(path, 0o700, done)));
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error;
   }
 }
 
-/** Queues a call of Node's callback API, which takes less CPU time than its promise API. */
-function enqueue<T>(call: (done: (error: Error | null, value: T) => void) => void): Promise<T> {
-  return disk.run(() => {
-    return new Promise((resolve, reject) => {
-      call((error, value) => (error ? reject(error) : resolve(value)));
-    });
-  });
+/** Closes the open files shortly, so that a long job does not append to a deleted file. */
+function closeFilesSoon(): void {
+  if (isCloseDue) return;
+  isCloseDue = true;
+  nodeTimers.setTimeout(closeFiles, openMs).unref();
+}
+
+async function closeFiles(): Promise<void> {
+  const closing = Array.from({ length: files.size }, () => disk.run(() => files.closeOne()));
+  await Promise.allSettled(closing);
+  isCloseDue = false;
+  if (files.size > 0) closeFilesSoon();
 }

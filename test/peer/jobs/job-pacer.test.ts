@@ -29,7 +29,7 @@ test.each([
 test('claims wait while the disk has a backlog, but lock holders do not', async () => {
   const pacer = new JobPacer({ ...new World().runtime('a'), endOfTurn: setImmediate });
   const disk = gate();
-  for (let task = 0; task < 16; task++) void pacer.onDisk(disk.opened);
+  for (let task = 0; task < 32; task++) void pacer.onDisk(disk.opened);
   const claim = pacer.admit('claim').then(() => 'admitted');
   await pacer.admit('work');
   await new Promise(setImmediate);

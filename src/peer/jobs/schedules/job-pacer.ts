@@ -8,9 +8,12 @@ import type { Runtime } from '../../runtime/runtime.ts';
 
 /**
  * The stages in priority order, which is the reverse of the order in which a job passes them. A job
- * that holds its lock thus spends little of its `maxHold` in a queue.
+ * that holds its lock thus spends little of its `maxHold` in a queue. Flushes come last, because
+ * no job waits for them.
  */
-const stages = ['work', 'read', 'claim'] as const;
+const stages = ['work', 'read', 'claim', 'flush'] as const;
+
+const stagesPerJob = 3;
 
 type Stage = (typeof stages)[number];
 
@@ -24,7 +27,7 @@ const turnMsMax = 10;
  * No claims are admitted from when `max` reads and saves are pending until only `min` are left. The
  * gap lets claims start in batches, which share their frames.
  */
-const diskTasks = { min: 4, max: 16 };
+const diskTasks = { min: 8, max: 32 };
 
 export class JobPacer {
   readonly #runtime: Runtime;
@@ -49,7 +52,8 @@ export class JobPacer {
 
   /** Counts a read or save, so that jobs wait for a slow disk before their `maxHold` starts. */
   async onDisk<T>(task: Promise<T>): Promise<T> {
-    if (++this.#diskTasks === diskTasks.max) this.#openQueues = this.#queues.slice(0, -1);
+    if (++this.#diskTasks === diskTasks.max)
+      this.#openQueues = this.#queues.slice(0, stages.indexOf('claim'));
     try {
       return await task;
     } finally {
@@ -67,7 +71,7 @@ export class JobPacer {
   #scheduleTurn(): void {
     if (this.#isScheduled) return;
     const waiting = this.#openQueues.reduce((sum, { size }) => sum + size, 0);
-    const slots = Math.min(waiting * stages.length, slotsMax);
+    const slots = Math.min(waiting * stagesPerJob, slotsMax);
     this.#isScheduled = slots > 0;
     let deadline: number | undefined;
     for (let slot = 1; slot <= slots; slot++) {

@@ -10,6 +10,7 @@ import type { PeerContext } from '../../driver/peer-context.ts';
 import type { Directory } from '../../runtime/runtime.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { dayMs } from '../singletons/job-record.ts';
+import type { JobPacer } from './job-pacer.ts';
 import { formatSavedRun, latestSavedRun, type SavedRun } from './saved-run-format.ts';
 import { unsavedWarning } from './schedule-warnings.ts';
 
@@ -56,13 +57,15 @@ interface Unflushed {
 export class SavedRuns {
   readonly #context: PeerContext;
   readonly #directory: Directory;
+  readonly #pacer: JobPacer;
   /** Queued flushes by job hash. A later save replaces a queued one. */
   readonly #unflushed = new Map<string, Unflushed>();
   #isFlushing = false;
   #unswept: string[] = [];
   #listedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(context: PeerContext, directory: Directory) {
+  constructor(context: PeerContext, directory: Directory, pacer: JobPacer) {
+    this.#pacer = pacer;
     this.#context = context;
     this.#directory = directory;
   }
@@ -158,6 +161,8 @@ export class SavedRuns {
       try {
         await this.#directory.flush(`${hash}/${target}`);
         await this.#remove(hash, older);
+        // During a burst, let the jobs go first.
+        if (this.#unflushed.size > unflushedMax / 2) await this.#pacer.admit('flush');
       } catch (error) {
         // A later holder has already replaced the file.
         if (codeOf(error) === 'ENOENT') continue;

@@ -132,7 +132,7 @@ export class ScheduleRecord {
    * otherwise use up the attempt. As in `DiskQueue`, a pause counts as only one tick (rule 15.26).
    */
   async #withinMaxHold<T>(task: Promise<T>): Promise<T | undefined> {
-    if (this.#job.maxHoldMs === Infinity) return task;
+    if (this.#job.maxHoldMs === Infinity) return await task;
     const tick = { runtime: this.#context.runtime, ms: this.#job.maxHoldMs / 4 / ticksMax };
     for (let ticks = 0; ticks < ticksMax; ticks++) {
       const result = await wait<T>(tick, (resolve) => void task.then(resolve));

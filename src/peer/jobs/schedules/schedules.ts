@@ -34,8 +34,11 @@ export class Schedules {
 
   constructor(context: JobContext) {
     const { runtime } = context;
-    const savedRuns = runtime.runDirectory ? new SavedRuns(context, runtime.runDirectory) : null;
-    this.#context = { ...context, pacer: new JobPacer(runtime), savedRuns };
+    const pacer = new JobPacer(runtime);
+    const savedRuns = runtime.runDirectory
+      ? new SavedRuns(context, runtime.runDirectory, pacer)
+      : null;
+    this.#context = { ...context, pacer, savedRuns };
   }
 
   /** Returns the schedules that have not been stopped. */
