@@ -8,50 +8,21 @@
  * cover `Intl`, or references taken before they were installed, such as `const { now } = Date`.
  */
 
-import { AsyncLocalStorage } from 'node:async_hooks';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { guardedNames } from './guarded-names.ts';
+import {
+  type Callable,
+  guardWith,
+  isCallable,
+  originals,
+  ownPropertyOf,
+  type Patch,
+  patch,
+  unguarded,
+} from './patch.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
-
-/** Receives the error for every blocked call, because the caller may swallow that error. */
-export type ViolationListener = (error: RealWorldError) => void;
-
-type Callable = (...args: never[]) => unknown;
-
-/** A property that has been replaced with a guard. */
-interface Patch {
-  readonly owner: object;
-  readonly property: string;
-  readonly before: PropertyDescriptor;
-  readonly guard: Callable;
-}
-
-/** The clock that simulated code sees. All times are in milliseconds. */
-export interface Clock {
-  /** Name of the node that reads this clock. Undefined for the scenario's own clock. */
-  readonly name?: string;
-  /** The initial value of `wall() - monotonic()`. As in Node, wall clock jumps do not change it. */
-  readonly timeOrigin: number;
-  wall(): number;
-  monotonic(): number;
-  sleep(ms: number, callback: () => void): void;
-}
-
-interface Run {
-  readonly clock?: Clock;
-  readonly onViolation: ViolationListener | undefined;
-  readonly onUncaught: ((error: unknown, node: string | undefined) => void) | undefined;
-}
-
-/** The run that the current code belongs to, or `undefined` outside a run. */
-const runs = new AsyncLocalStorage<Run>();
-
-/** The guard for each function. A function with two names has only one guard. */
-const guards = new WeakMap<Callable, Callable>();
-
-/** The original function behind each guard. */
-const originals = new WeakMap<Callable, Callable>();
+import { type Clock, type Run, runs, type ViolationListener } from './run-context.ts';
 
 const installations = new Set<symbol>();
 let patches: readonly Patch[] = [];
@@ -89,12 +60,6 @@ export function runGuarded<T>(
   return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation, onUncaught }, body);
 }
 
-/** Runs `body`, and everything that it starts, on `clock`. Outside a run, just calls `body`. */
-export function runOn<T>(clock: Clock, body: () => T): T {
-  const run = runs.getStore();
-  return run === undefined ? body() : runs.run({ ...run, clock }, body);
-}
-
 function patchAll(): readonly Patch[] {
   const made = guardedNames().flatMap(({ owner, property, ...call }) => {
     const original: unknown = Reflect.get(owner, property);
@@ -123,22 +88,6 @@ function unpatchAll(): void {
   syncBuiltinESMExports();
 }
 
-/** Replaces an own or inherited property of `object` with a guard. */
-function patch(object: object, property: string, guard: Callable): Patch {
-  const [owner, descriptor] = ownPropertyOf(object, property);
-  const original = originals.get(descriptor.value);
-  const before = original === undefined ? descriptor : { ...descriptor, value: original };
-  const { enumerable = false } = descriptor;
-  const writable = true;
-  Object.defineProperty(owner, property, {
-    value: guard,
-    writable,
-    enumerable,
-    configurable: true,
-  });
-  return { owner, property, before, guard };
-}
-
 /**
  * Guards `process.nextTick` with an accessor that survives assignments. Vitest reassigns
  * `process.nextTick` whenever it sends a report, which would otherwise remove the guard.
@@ -162,18 +111,6 @@ function patchTimeOrigin(): readonly Patch[] {
   const guard = simulated(before.get, (clock) => clock.timeOrigin);
   Object.defineProperty(owner, property, { get: guard });
   return [{ owner, property, before, guard }];
-}
-
-function ownPropertyOf(object: object, property: string): readonly [object, PropertyDescriptor] {
-  let owner: object | null = object;
-  while (owner !== null) {
-    const descriptor = Object.getOwnPropertyDescriptor(owner, property);
-    if (descriptor !== undefined) return [owner, descriptor];
-    owner = Object.getPrototypeOf(owner);
-  }
-  throw new Error(
-    `Cannot intercept ${property} for the simulation: this runtime does not provide it`,
-  );
 }
 
 /** Creates a guard that throws inside a run, and calls `original` otherwise. */
@@ -275,23 +212,6 @@ function guardDate(original: DateConstructor): Callable {
   });
 }
 
-function guardWith(original: Callable, handler: ProxyHandler<Callable>): Callable {
-  const known = guards.get(original);
-  if (known !== undefined) return known;
-  const guard = new Proxy(original, handler);
-  guards.set(original, guard);
-  originals.set(guard, original);
-  // A test's fake can put a guard back after the guards were removed. Map each guard to itself, so
-  // that the next installation does not wrap it again.
-  guards.set(guard, guard);
-  return guard;
-}
-
-/** Returns the `new.target` to use: the original class for a guard, or a subclass unchanged. */
-function unguarded<T>(newTarget: T, target: Callable): T | Callable {
-  return newTarget === guards.get(target) ? target : newTarget;
-}
-
 /** @param callee the function that was called. The stack trace starts at its caller. */
 function refuseInRun(call: RefusedCall, callee: Callable): void {
   const run = runs.getStore();
@@ -299,8 +219,4 @@ function refuseInRun(call: RefusedCall, callee: Callable): void {
   const error = new RealWorldError(call, callee);
   run.onViolation?.(error);
   throw error;
-}
-
-function isCallable(value: unknown): value is Callable {
-  return typeof value === 'function';
 }

@@ -7,7 +7,8 @@
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
-import { type Clock, runGuarded, runOn } from '../guards/guards.ts';
+import { runGuarded } from '../guards/guards.ts';
+import { type Clock, runOn } from '../guards/run-context.ts';
 import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';

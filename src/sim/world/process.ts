@@ -9,7 +9,7 @@ import type {
   Timer,
 } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
-import { runOn } from '../guards/guards.ts';
+import { runOn } from '../guards/run-context.ts';
 import type { Equipment } from './discovery.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
