@@ -26,9 +26,27 @@ export function callSite(framesMax: number): CallSite {
   const trace: { stack?: unknown } = {};
   Error.captureStackTrace(trace, callSite);
   Error.stackTraceLimit = before;
+  return { toString: () => firstLocation(trace.stack, isInLibrary) ?? 'an unknown location' };
+}
+
+export function isInLibrary(path: string): boolean {
   // On Windows, vitest writes stack paths with forward slashes.
-  const isOwn = (path: string): boolean => normalize(path).startsWith(libraryRoot);
-  return { toString: () => firstLocation(trace.stack, isOwn) ?? 'an unknown location' };
+  return normalize(path).startsWith(libraryRoot);
+}
+
+/** Returns whether a file belongs to this library or to an installed package. */
+export function isInPackage(path: string): boolean {
+  return isInLibrary(path) || /[\\/]node_modules[\\/]/.test(path);
+}
+
+/** Returns the stack from the caller of `callee`, with enough frames to reach the user's code. */
+export function stackOf(callee: (...args: never[]) => unknown): string {
+  const before = Error.stackTraceLimit;
+  const trace: { stack?: unknown } = {};
+  Error.stackTraceLimit = 40;
+  Error.captureStackTrace(trace, callee);
+  Error.stackTraceLimit = before;
+  return String(trace.stack);
 }
 
 /** Matches `at f (file:1:2)` and `at async file:1:2`, but no frame without a line number. */
@@ -47,7 +65,8 @@ export function firstLocation(
   // With a custom `Error.prepareStackTrace`, the stack may not be a string.
   const lines = typeof stack === 'string' ? stack.split('\n') : [];
   for (const line of lines) {
-    const place = frame.exec(line)?.[1];
+    // `load` adds a query to each module's URL.
+    const place = frame.exec(line)?.[1]?.replace(/\?[^:]*lockmesh-process=\d+/, '');
     if (place === undefined || place.startsWith('node:')) continue;
     const path = place.startsWith('file:') ? fileURLToPath(place) : place;
     if (!isSkipped(path)) return relativeToCwd(path);

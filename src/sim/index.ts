@@ -71,6 +71,7 @@ export type {
   TraceEvent,
   TraceFault,
   TracePlace,
+  TraceRequest,
   TraceViolation,
   WorldEvent,
 } from './trace/trace-event.ts';

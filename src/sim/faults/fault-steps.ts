@@ -22,6 +22,7 @@ export class FaultSteps {
   readonly placed: Map<FaultStep, FaultStep> = new Map();
   readonly #setup: FaultStepsSetup;
   #isOver = false;
+  #impairedUntilUs = 0;
 
   constructor(setup: FaultStepsSetup) {
     this.#setup = setup;
@@ -45,20 +46,33 @@ export class FaultSteps {
       if (placed === null || !this.admits(placed.act)) return;
       this.placed.set(step, placed);
       kernel.hash.word(index);
+      if (act.do === 'pause' || act.do === 'crash') {
+        this.#impairedUntilUs = Math.max(this.#impairedUntilUs, kernel.nowUs + act.forMs * 1_000);
+      }
       this.#setup.faults.apply(placed.act);
     };
     if ('atMs' in when) {
       kernel.after(when.atMs * 1_000, { kind: 'fault', actor: null, detail: act.do, run });
       return;
     }
+    if (when.point === 'request made') points.defersRequests = true;
     let left = when.nth;
     points.listen((event) => {
       if (this.#isOver) return true;
       if (event.point !== when.point || !this.#isAt(place(step)?.when, event)) return false;
+      if (when.point.startsWith('request') && this.#hasImpairedHost) return false;
       left -= 1;
       if (left === 0) run();
       return left === 0;
     });
+  }
+
+  /**
+   * A late request does harm only if the other nodes can take over meanwhile. Requests therefore do
+   * not count while a scheduled pause or crash lasts.
+   */
+  get #hasImpairedHost(): boolean {
+    return this.#setup.kernel.nowUs < this.#impairedUntilUs;
   }
 
   #isAt(when: When | undefined, { host }: PointEvent): boolean {

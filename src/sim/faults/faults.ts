@@ -112,6 +112,17 @@ export class Faults {
     });
   }
 
+  /** Ends a process that has exited. It stays down, unless the exit completes a restart. */
+  exit(host: Host, how: string): void {
+    const { world } = this.#setup;
+    world.kernel.noteMicrotasks();
+    world.onFault(() => ({ what: `${host.name} ${how}`, hosts: [host], lasts: false }));
+    host.kill({ network: 'reset', disk: 'last write kept' });
+    this.#setup.onDeath(host);
+    if (host.isStopping && this.#pendingStarts.has(host))
+      this.#later(0, () => this.#startWhenStopped(host));
+  }
+
   /** Reports a fault to the listeners. Returns a function that reports its end. */
   #report(fault: Fault): () => void {
     return this.#setup.world.onFault(() => {

@@ -9,6 +9,7 @@ import { FaultSampler } from './fault-sampler.ts';
 import { Menu } from './menu.ts';
 import {
   aimed,
+  aroundRequests,
   partitions,
   priorities,
   type Strategy,
@@ -46,6 +47,14 @@ export interface SwarmOptions {
    */
   readonly guests?: boolean | undefined;
   /**
+   * Whether to also pause or crash processes just before and after their `request()` calls. This
+   * finds writes that check the lock first, but are not fenced. These faults target each node's
+   * first few hundred requests, and need `pause` or `crash` in `kinds`.
+   *
+   * @default false
+   */
+  readonly requests?: boolean | undefined;
+  /**
    * The kinds of faults to allow. Each run uses a random subset of these kinds. At least one fault
    * is scheduled per run, unless none of the kinds can be applied to your nodes.
    *
@@ -70,6 +79,8 @@ export interface Swarm {
    * Whether extra peers are started in addition to the nodes. See `guests` in {@link SwarmOptions}.
    */
   readonly guests?: true;
+  /** Whether faults also target requests. See `requests` in {@link SwarmOptions}. */
+  readonly requests?: true;
 }
 
 // This is a `Record` so that a missing kind causes a compile error.
@@ -115,11 +126,12 @@ const swarms = new WeakSet<object>();
  */
 export function swarm(options: SwarmOptions = {}): Swarm {
   const act = 'generate faults';
-  knownOptions(act, options, ['for', 'guests', 'kinds']);
+  knownOptions(act, options, ['for', 'guests', 'kinds', 'requests']);
   const names: readonly string[] = Object.keys(allKinds);
   const all = names.filter((name): name is SimFaultKind => name in allKinds);
-  const { guests = false, kinds = all } = options;
+  const { guests = false, kinds = all, requests = false } = options;
   booleanOf(act, guests, 'guests');
+  booleanOf(act, requests, 'requests');
   if (!Array.isArray(kinds)) refuse(act, 'the "kinds" option must be a list', kinds);
   for (const kind of kinds) {
     if (all.includes(kind)) continue;
@@ -132,6 +144,7 @@ export function swarm(options: SwarmOptions = {}): Swarm {
     kinds: Object.freeze([...kinds]),
     forMs,
     ...(guests && { guests }),
+    ...(requests && { requests }),
   });
   swarms.add(made);
   return made;
@@ -171,7 +184,7 @@ interface DesiredFaults extends Omit<Swarm, 'kinds'> {
 
 /** Draws the fault steps for a seed and a mesh. */
 export function drawFaultSteps(
-  { forMs, guests, kinds, strategy }: DesiredFaults,
+  { forMs, guests, kinds, requests, strategy }: DesiredFaults,
   seed: number,
   mesh: PlanMesh,
 ): readonly FaultStep[] {
@@ -190,6 +203,7 @@ export function drawFaultSteps(
   for (let tries = 0; faults.length === 0 && tries < triesMax; tries += 1) {
     faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
   }
+  if (requests) faults = [...faults, ...draw(aroundRequests, 'swarm/requests', menu)];
   // Peers refuse a duplicate id only while they are linked to the process that already uses that id
   // (section 1).
   const allowsDuplicate =

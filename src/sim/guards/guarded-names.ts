@@ -1,6 +1,7 @@
 /**
  * Lists the functions that a simulated run must not call, and what to use instead. They read the
- * real time, use real randomness, reach other processes, or complete in real time.
+ * real time, use real randomness, reach other processes, or complete in real time. Timers and
+ * most random functions have stand-ins, which replace them wherever there is a simulated clock.
  *
  * For example, `readFileSync` is allowed but `readFile` is not, because its result would arrive at
  * a different point in each run.
@@ -21,6 +22,10 @@ import timersPromises from 'node:timers/promises';
 import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { RefusedCall } from './real-world-error.ts';
+
+export const mockAdvice = 'mock the client, and call sim.request() in the mock';
+
+export const realWorkAdvice = 'use the synchronous version, or wrap this call in sim.real()';
 
 /** A guarded function, and the property through which programs access it. */
 export interface GuardedName extends RefusedCall {
@@ -67,13 +72,14 @@ function waits(): readonly GuardedName[] {
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate'];
 
 function randomness(): readonly GuardedName[] {
-  const instead = 'use sim.random, or the random() function passed to your program';
+  const instead = 'use crypto.randomBytes(), or make this call before the simulation starts';
   return [
     ...named(Math, { prefix: 'Math.', instead }, ['random']),
     // This also covers `getRandomValues` in node:crypto, which forwards to the Web Crypto one.
     ...named(crypto.webcrypto, { prefix: 'crypto.', instead }, ['randomUUID', 'getRandomValues']),
     ...named(crypto, { prefix: 'crypto.', instead }, [
       'randomUUID',
+      'randomUUIDv7',
       'randomBytes',
       'randomInt',
       'randomFill',
@@ -89,7 +95,9 @@ function randomness(): readonly GuardedName[] {
 }
 
 function network(): readonly GuardedName[] {
-  const instead = 'use a mock, or use the connect() or request() function passed to your program';
+  const instead = mockAdvice;
+  const serverAdvice =
+    'start your service without listening, and call its routes directly, as with inject()';
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),
@@ -97,17 +105,21 @@ function network(): readonly GuardedName[] {
     ...named(net, { prefix: 'net.', instead }, ['connect', 'createConnection', 'createServer']),
     // Node's connections and servers use one of these two methods, whatever their protocol.
     ...named(net.Socket.prototype, { prefix: 'net.Socket#', instead }, ['connect']),
-    ...named(net.Server.prototype, { prefix: 'net.Server#', instead }, ['listen']),
+    ...named(net.Server.prototype, { prefix: 'net.Server#', instead: serverAdvice }, ['listen']),
     ...named(http, { prefix: 'http.', instead }, ['request', 'get']),
     ...named(https, { prefix: 'https.', instead }, ['request', 'get']),
     ...named(dgram, { prefix: 'dgram.', instead }, ['createSocket']),
-    ...named(dns, { prefix: 'dns.', instead }, queries(dns)),
+    ...named(
+      dns,
+      { prefix: 'dns.', instead: `${instead}. If this is a server, ${serverAdvice}` },
+      queries(dns),
+    ),
     ...named(dnsPromises, { prefix: 'dns.promises.', instead }, queries(dnsPromises)),
   ];
 }
 
 function otherThreads(): readonly GuardedName[] {
-  const instead = 'make this call before or after the simulation';
+  const instead = 'wrap this call in sim.real(), or make it before the simulation starts';
   const { ChildProcess } = childProcess;
   const channels = ['MessageChannel', 'BroadcastChannel'];
   return [
@@ -127,7 +139,7 @@ function otherThreads(): readonly GuardedName[] {
 }
 
 function files(): readonly GuardedName[] {
-  const instead = 'use the synchronous version, or make this call before the simulation starts';
+  const instead = realWorkAdvice;
   return [
     ...named(fsPromises, { prefix: 'fs.promises.', instead }, functionsOf(fsPromises, /^[a-z]/)),
     ...named(fs, { prefix: 'fs.', instead }, [
@@ -143,7 +155,7 @@ function files(): readonly GuardedName[] {
 
 /** Lists the remaining functions that Node runs in its thread pool. */
 function pool(): readonly GuardedName[] {
-  const instead = 'use the synchronous version, or make this call before the simulation starts';
+  const instead = realWorkAdvice;
   const { subtle } = crypto.webcrypto;
   const subtleNames = functionsOf(Object.getPrototypeOf(subtle), /^(?!constructor)/);
   return [
@@ -151,7 +163,7 @@ function pool(): readonly GuardedName[] {
     ...named(crypto, { prefix: 'crypto.', instead }, withSyncForm(crypto)),
     ...named(
       subtle,
-      { prefix: 'crypto.subtle.', instead: 'use the synchronous functions in node:crypto instead' },
+      { prefix: 'crypto.subtle.', instead: 'use node:crypto, or wrap this call in sim.real()' },
       subtleNames,
     ),
   ];

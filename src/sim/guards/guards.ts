@@ -1,8 +1,8 @@
 /**
  * Keeps simulation runs deterministic by intercepting real time, randomness and I/O. Inside
  * `runGuarded`, a call that could make two runs with the same seed differ throws an error that
- * names the call site. `Date`, `performance.now` and `AbortSignal.timeout` do not throw, but use
- * the clock passed to `runOn`.
+ * names the call site. Clocks, timers and most random functions do not throw, but use the
+ * clock passed to `runOn`.
  *
  * Each guard replaces a real function, and forwards all calls made outside a run. The guards do not
  * cover `Intl`, or references taken before they were installed, such as `const { now } = Date`.
@@ -10,7 +10,10 @@
 
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers';
+import { detectEscapes } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
+import { patchRequire } from './module-copies.ts';
 import {
   type Callable,
   guardWith,
@@ -21,11 +24,22 @@ import {
   patch,
   unguarded,
 } from './patch.ts';
+import { patchProcess } from './process-guards.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
-import { type Clock, type Run, runs, type ViolationListener } from './run-context.ts';
+import {
+  type Clock,
+  callCatching,
+  currentRun,
+  type Run,
+  runIn,
+  type ViolationListener,
+} from './run-context.ts';
+import { randomStandIns } from './seeded-random.ts';
+import { timerStandIns, VirtualTimer } from './virtual-timers.ts';
 
 const installations = new Set<symbol>();
 let patches: readonly Patch[] = [];
+let stopDetecting = (): void => {};
 
 /**
  * Installs the guards, unless they are already installed.
@@ -57,12 +71,14 @@ export function runGuarded<T>(
     throw new Error(
       'Cannot start the simulation: the guards that block real timers and I/O are not installed',
     );
-  return runs.run({ onViolation: onViolation ?? runs.getStore()?.onViolation, onUncaught }, body);
+  return runIn({ onViolation: onViolation ?? currentRun()?.onViolation, onUncaught }, body);
 }
 
 function patchAll(): readonly Patch[] {
   const made = guardedNames().flatMap(({ owner, property, ...call }) => {
     const original: unknown = Reflect.get(owner, property);
+    // Allow a mock. If it calls the real `fetch`, escapes.ts notices.
+    if (property === 'fetch' && !isNodeFetch(original)) return [];
     return isCallable(original) ? [patch(owner, property, guardOf(original, call))] : [];
   });
   const date = guardDate(Date);
@@ -72,18 +88,27 @@ function patchAll(): readonly Patch[] {
   made.push(patch(performance, 'now', now), patch(AbortSignal, 'timeout', timeout));
   made.push(...patchTimeOrigin(), patchNextTick());
   made.push(patch(globalThis, 'queueMicrotask', catching(queueMicrotask)));
+  for (const owner of [globalThis, timers]) {
+    for (const name of ['clearTimeout', 'clearInterval', 'clearImmediate'] as const) {
+      if (isCallable(owner[name])) made.push(patch(owner, name, clearing(owner[name])));
+    }
+  }
+  made.push(...patchProcess(), patchRequire());
+  stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();
   return made;
 }
 
 function unpatchAll(): void {
-  for (const { owner, property, before, guard } of patches.toReversed()) {
+  for (const { owner, property, before, guard, isAdded } of patches.toReversed()) {
     // If something else has replaced the guard, such as a test's fake, leave it in place.
     const descriptor = Object.getOwnPropertyDescriptor(owner, property);
-    if ((descriptor?.get ?? descriptor?.value) === guard)
-      Object.defineProperty(owner, property, before);
+    if ((descriptor?.get ?? descriptor?.value) !== guard) continue;
+    if (isAdded) Reflect.deleteProperty(owner, property);
+    else Object.defineProperty(owner, property, before);
   }
+  stopDetecting();
   patches = [];
   syncBuiltinESMExports();
 }
@@ -113,12 +138,33 @@ function patchTimeOrigin(): readonly Patch[] {
   return [{ owner, property, before, guard }];
 }
 
-/** Creates a guard that throws inside a run, and calls `original` otherwise. */
+function isNodeFetch(value: unknown): boolean {
+  return (
+    isCallable(value) && String(originals.get(value) ?? value).includes('internal/deps/undici')
+  );
+}
+
+/** Creates a guard for `clearTimeout` and its siblings that also accepts virtual timers. */
+function clearing(original: Callable): Callable {
+  return guardWith(original, {
+    apply: (target, self, args) => {
+      if (!VirtualTimer.clear(currentRun()?.clock, args[0])) Reflect.apply(target, self, args);
+    },
+  });
+}
+
+/** Creates a guard that calls a stand-in or throws inside a run, and calls `original` otherwise. */
 function guardOf(original: Callable, call: RefusedCall): Callable {
+  const standIn = timerStandIns[call.label.replace('timers.', '')] ?? randomStandIns[call.label];
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
       const isLog = call.label === 'fs.write' && isCallable(args.at(-1));
-      if (isLog && runs.getStore() !== undefined) return writeSynchronously(args);
+      if (isLog && currentRun() !== undefined) return writeSynchronously(args);
+      const clock = currentRun()?.clock;
+      if (standIn && clock) {
+        const real = (...given: unknown[]): unknown => Reflect.apply(target, self, given);
+        return standIn({ clock, real }, ...(args as never[]));
+      }
       refuseInRun(call, apply);
       return Reflect.apply(target, self, args);
     },
@@ -136,15 +182,9 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
 function catching(original: Callable): Callable {
   return guardWith(original, {
     apply: (target, self, args) => {
-      const { clock, onUncaught } = runs.getStore() ?? {};
-      if (!onUncaught || !isCallable(args[0])) return Reflect.apply(target, self, args);
-      const call = (): void => {
-        try {
-          Reflect.apply(args[0], undefined, args.slice(1));
-        } catch (error) {
-          onUncaught(error, clock?.name);
-        }
-      };
+      if (!currentRun()?.onUncaught || !isCallable(args[0]))
+        return Reflect.apply(target, self, args);
+      const call = (): void => callCatching(() => Reflect.apply(args[0], undefined, args.slice(1)));
       return Reflect.apply(target, self, [call]);
     },
   });
@@ -176,7 +216,7 @@ function writeSynchronously(args: readonly unknown[]): void {
 function simulated(original: Callable, read: (clock: Clock, arg: unknown) => unknown): Callable {
   return guardWith(original, {
     apply: (target, self, args) => {
-      const clock = runs.getStore()?.clock;
+      const clock = currentRun()?.clock;
       return (clock && read(clock, args[0])) ?? Reflect.apply(target, self, args);
     },
   });
@@ -204,9 +244,9 @@ function guardDate(original: DateConstructor): Callable {
       if (property !== 'now' || !isCallable(value)) return value;
       return simulated(value, (clock) => Math.floor(clock.wall()));
     },
-    apply: () => String(new original(runs.getStore()?.clock?.wall() ?? original.now())),
+    apply: () => String(new original(currentRun()?.clock?.wall() ?? original.now())),
     construct: (target, args, newTarget) => {
-      const clock = args.length === 0 ? runs.getStore()?.clock : undefined;
+      const clock = args.length === 0 ? currentRun()?.clock : undefined;
       return Reflect.construct(target, clock ? [clock.wall()] : args, unguarded(newTarget, target));
     },
   });
@@ -214,7 +254,7 @@ function guardDate(original: DateConstructor): Callable {
 
 /** @param callee the function that was called. The stack trace starts at its caller. */
 function refuseInRun(call: RefusedCall, callee: Callable): void {
-  const run = runs.getStore();
+  const run = currentRun();
   if (run === undefined) return;
   const error = new RealWorldError(call, callee);
   run.onViolation?.(error);

@@ -8,6 +8,8 @@ export interface Patch {
   readonly property: string;
   readonly before: PropertyDescriptor;
   readonly guard: Callable;
+  /** Whether the guard hides an inherited property, so that undoing the patch deletes it. */
+  readonly isAdded?: boolean;
 }
 
 /** The guard for each function. A function with two names has only one guard. */
@@ -30,6 +32,13 @@ export function patch(object: object, property: string, guard: Callable): Patch 
     configurable: true,
   });
   return { owner, property, before, guard };
+}
+
+/** Works like `patch`, but never changes a prototype, which other objects share. */
+export function patchOwn(object: object, property: string, guard: Callable): Patch {
+  const isAdded = !Object.hasOwn(object, property);
+  if (isAdded) Object.defineProperty(object, property, { value: guard, configurable: true });
+  return { ...patch(object, property, guard), isAdded };
 }
 
 export function ownPropertyOf(

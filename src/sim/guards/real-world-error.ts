@@ -1,7 +1,7 @@
 /** The error for a call that uses real time, randomness or I/O in a simulated run. */
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
-import { firstLocation } from '../call-site.ts';
+import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
 
 /** A blocked call, and what to use instead. */
 export interface RefusedCall {
@@ -12,16 +12,16 @@ export interface RefusedCall {
 }
 
 /**
- * Thrown when code in a simulation uses real timers, random numbers, sockets, child processes,
- * files or `process.hrtime`. These calls are blocked because they could make two runs with the same
- * seed behave differently. Synchronous file system calls are still allowed, as is `fs.write`, which
- * loggers depend on.
+ * Thrown when code in a simulation uses sockets, child processes, files, a real peer or a real
+ * timer. These calls are blocked because they could make two runs with the same seed behave
+ * differently. Synchronous file system calls are still allowed, as is `fs.write`, which loggers
+ * depend on.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';
   /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_REAL_WORLD';
-  /** Name of the function that was called, such as `Math.random`. */
+  /** Name of the function that was called, such as `net.connect`. */
   readonly call: string;
   /**
    * Source location of the call, relative to the working directory, such as `src/service.ts:12:3`.
@@ -34,7 +34,7 @@ export class RealWorldError extends Error {
    * @param callee the function that was called. The stack trace starts at its caller.
    */
   constructor({ label, instead }: RefusedCall, callee: (...args: never[]) => unknown) {
-    const callSite = callSiteOf(callee);
+    const callSite = firstLocation(stackOf(callee), isInLibrary);
     const place = callSite === null ? byNode : `called at ${callSite}`;
     super(`Cannot call ${label} in a simulation: ${instead} (${place})`);
     this.call = label;
@@ -45,17 +45,5 @@ export class RealWorldError extends Error {
 
 /** Shown if the stack has no user code, as when Node loads a module or invokes a callback. */
 const byNode = 'the call came from Node itself, possibly while loading a dynamic import';
-
-/** Enough stack frames to get past Node and libraries to the user's code. */
-const framesMax = 40;
-
-function callSiteOf(callee: (...args: never[]) => unknown): string | null {
-  const before = Error.stackTraceLimit;
-  const trace: { stack?: unknown } = {};
-  Error.stackTraceLimit = framesMax;
-  Error.captureStackTrace(trace, callee);
-  Error.stackTraceLimit = before;
-  return firstLocation(trace.stack);
-}
 
 recognizeAcrossCopies({ RealWorldError });

@@ -1,6 +1,8 @@
 /** Tracks which run, and which simulated process, the calling code belongs to. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { Application } from '../world/application.ts';
+import type { Stream } from '../world/random.ts';
 import type { RealWorldError } from './real-world-error.ts';
 
 /** Receives the error for every blocked call, because the caller may swallow that error. */
@@ -12,22 +14,57 @@ export interface Clock {
   readonly name?: string;
   /** The initial value of `wall() - monotonic()`. As in Node, wall clock jumps do not change it. */
   readonly timeOrigin: number;
+  /** The stream behind `Math.random` and `node:crypto`. The peer uses a different one. */
+  readonly programRandom: Stream;
+  /** Only a simulated process has an application. */
+  readonly application?: Application;
+  /** Whether this is the scenario's own clock, rather than that of a process or a request. */
+  readonly isScenario?: boolean;
   wall(): number;
   monotonic(): number;
-  sleep(ms: number, callback: () => void): void;
+  sleep(ms: number, callback: () => void): { cancel(): void };
 }
 
 export interface Run {
   readonly clock?: Clock;
+  /** Whether the guards are suspended, because Node is reading modules for `load`. */
+  isLinking?: boolean;
   readonly onViolation: ViolationListener | undefined;
   readonly onUncaught: ((error: unknown, node: string | undefined) => void) | undefined;
 }
 
 /** The run that the current code belongs to, or `undefined` outside a run. */
-export const runs: AsyncLocalStorage<Run | undefined> = new AsyncLocalStorage();
+const runs: AsyncLocalStorage<Run | undefined> = new AsyncLocalStorage();
 
 /** Runs `body`, and everything that it starts, on `clock`. Outside a run, just calls `body`. */
 export function runOn<T>(clock: Clock, body: () => T): T {
   const run = runs.getStore();
   return run === undefined ? body() : runs.run({ ...run, clock }, body);
+}
+
+/** Returns the run of the calling code, or `undefined` if the guards do not apply to it. */
+export function currentRun(): Run | undefined {
+  const run = runs.getStore();
+  return run?.isLinking ? undefined : run;
+}
+
+export function currentApplication(): Application | undefined {
+  return currentRun()?.clock?.application;
+}
+
+/** Runs `body`, and everything that it starts, in `run`, or outside the simulation. */
+export function runIn<T>(run: Run | undefined, body: () => T): T {
+  return runs.run(run, body);
+}
+
+/** Calls a callback that has no caller to throw to. An error fails the current run. */
+export function callCatching(callback: () => unknown): void {
+  try {
+    callback();
+  } catch (error) {
+    const { clock, onUncaught } = currentRun() ?? {};
+    if (onUncaught === undefined) throw error;
+    // `process.exit()` throws in order to stop its caller.
+    if (!clock?.application?.hasExited) onUncaught(error, clock?.name);
+  }
 }

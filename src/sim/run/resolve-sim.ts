@@ -1,6 +1,7 @@
 /** Validates the options of a simulation, and applies the defaults. */
 
 import { resolve } from 'node:path';
+import { types } from 'node:util';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
 import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
@@ -13,7 +14,12 @@ import type { Trace } from '../trace/trace-event.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
 import { type HostSetup, urlOf } from '../world/host.ts';
 import { type Latency, latencies } from '../world/latency.ts';
-import { type ClockSetting, clockPresets, drawClock } from '../world/machine-clock.ts';
+import {
+  type ClockSetting,
+  clockPresets,
+  drawClock,
+  wallAtZeroMs,
+} from '../world/machine-clock.ts';
 import { Stream } from '../world/random.ts';
 import { RollingHash } from '../world/rolling-hash.ts';
 import { discoveryOf } from './resolve-discovery.ts';
@@ -39,6 +45,8 @@ export interface ResolvedSim {
   readonly peer: NonNullable<SimOptions['peer']>;
   readonly seeds: readonly number[];
   readonly shrinks: boolean;
+  /** The wall time at which a run starts. */
+  readonly startMs: number;
   readonly timeoutMs: number;
   readonly twice: boolean;
   readonly onTrace: ((trace: Trace) => void) | null;
@@ -89,6 +97,7 @@ const optionNames: Readonly<Record<keyof SimOptions, true>> = Object.freeze({
   replay: true,
   seeds: true,
   shrink: true,
+  startTime: true,
   timeout: true,
   trace: true,
   twice: true,
@@ -117,13 +126,17 @@ export function resolveSim(options: SimOptions): ResolvedSim {
   const latency = latencyOf(options.network ?? 'local');
   const faults = faultsOf(options.faults, nodes);
   if (discovery !== null) requireFaultsOfInstances(faults, nodes);
-  const parts = [nodes.map(plainOf), latency, faults, options.cold === true];
+  const startMs = startOf(options.startTime);
+  const parts: unknown[] = [nodes.map(plainOf), latency, faults, options.cold === true];
+  // Replay tokens from before this option existed must stay valid.
+  if (startMs !== wallAtZeroMs) parts.push(startMs);
   return {
     discovery,
     faults,
     latency,
     nodes,
     peer,
+    startMs,
     hasChecks: hasChecks(options.checks),
     moreChecks: moreChecksOf(options),
     fingerprint: fingerprintOf(discovery === null ? parts : [...parts, discovery]),
@@ -409,6 +422,16 @@ function seedsOf(seeds: unknown): readonly number[] {
   return seeds.map((seed: unknown) => {
     return numberOf(act, seed, { what: 'a seed', least: 0, most, whole: true });
   });
+}
+
+/** The years 2025 to 2079. Fencing tokens contain the wall time, and have a limited range. */
+const startRange = { least: 1_735_689_600_000, end: 3_471_292_800_000 };
+
+function startOf(time: unknown = wallAtZeroMs): number {
+  const ms = types.isDate(time) ? time.getTime() : time;
+  if (typeof ms === 'number' && ms >= startRange.least && ms < startRange.end) return ms;
+  const wanted = 'options.startTime must be a Date or a timestamp in the years 2025 to 2079';
+  return refuse(act, wanted, types.isDate(time) ? time.toUTCString() : time);
 }
 
 function goalsOf(goals: unknown): readonly string[] {

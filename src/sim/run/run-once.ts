@@ -3,7 +3,7 @@
  *
  *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ return or failure
  *
- * Clocks are simulated, and using a real timer or socket fails the run (see guards.ts).
+ * Clocks and timers are simulated, and using a real socket fails the run (see guards.ts).
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
@@ -11,7 +11,6 @@ import { runGuarded } from '../guards/guards.ts';
 import { type Clock, runOn } from '../guards/run-context.ts';
 import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
-import { wallAtZeroMs } from '../world/machine-clock.ts';
 import type { Task } from '../world/schedule.ts';
 import type { GoalTracker } from './goal-tracker.ts';
 import type { ResolvedSim } from './resolve-sim.ts';
@@ -35,6 +34,8 @@ export interface OneRun {
   readonly failure: RunStateFailure | null;
   /** The last events before the failure. Empty if the run passed. */
   readonly events: readonly string[];
+  /** The application's log lines and requests, with the faults. Empty if the run passed. */
+  readonly notes: readonly string[];
   /** Descriptions of the scheduled faults. Empty if the run passed. */
   readonly faults: readonly string[];
   readonly simulatedMs: number;
@@ -78,12 +79,7 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
     );
     return kernel.run(() => isOver || runState.failure !== null, sim.timeoutMs * 1_000);
   };
-  const trueTime: Clock = {
-    timeOrigin: wallAtZeroMs,
-    wall: () => wallAtZeroMs + runState.nowMs,
-    monotonic: () => runState.nowMs,
-    sleep: (ms, callback) => runState.later(ms, callback),
-  };
+  const trueTime: Clock = { ...runState.outsideClock, isScenario: true };
   const onViolation = (error: Error): void => runState.fail('real world', error);
   let hasEnded = false;
   const onUncaught = (error: unknown, node: string | undefined): void => {
@@ -143,6 +139,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     failure,
     goalTracker,
     events: failure === null ? [] : trail.last(eventsMax),
+    notes: failure === null ? [] : runState.applicationLog.lines(),
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,

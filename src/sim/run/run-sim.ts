@@ -3,7 +3,9 @@
  * faults to those that the failure needs, and reports how to reproduce it.
  */
 
-import { describeValue } from '../../peer/api/words.ts';
+import nodeConsole from 'node:console';
+import { describeValue, messageOf } from '../../peer/api/words.ts';
+import { firstLocation, isInPackage } from '../call-site.ts';
 import type { FaultStep } from '../faults/fault.ts';
 import { installGuards } from '../guards/guards.ts';
 import { functionOf } from '../refusals.ts';
@@ -61,25 +63,23 @@ const shrinkRunsMax = 120;
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
  * scenario and the programs that it runs on nodes are ordinary async code.
  *
- * `Date`, `performance.now` and `AbortSignal.timeout` are simulated. Inside a program, they use the
- * clocks of the node that runs it. In the scenario, they use the simulation's virtual time. Other
- * timers, real sockets and real random number generators would make the run nondeterministic, so
- * using them throws an error and fails the run.
+ * Timers, `Date`, `performance.now` and common random functions are simulated. Inside a program,
+ * they belong to the node that runs it. In the scenario, they use the simulation's virtual time.
+ * Real sockets, timers and peers would make the run nondeterministic, so using them fails the run.
  *
  * The simulator does not detect the use of less common clocks, such as `Intl`, `os.uptime` and
- * `performance.mark`. It also cannot intercept a function if your code saved a reference to it
- * before the run.
+ * `performance.mark`, or of a clock or random function that your code saved before the run.
  *
  * Waiting takes no real time. Several simulations can run concurrently in one process.
  *
  * @returns a report, once every seed has passed
  * @throws {SimFailure} for the first seed that fails. A seed fails if the scenario or a program
- * throws, a check fails, the run hangs, or the code uses a real timer, random number generator,
- * file or socket
+ * throws, a rejection is unhandled, a check fails, the run hangs, or the code uses a real timer,
+ * peer, file or socket
  * @throws {SimGoalsError} if a goal was not reached by any seed
  * @throws `TypeError` for invalid options, including a `replay` token that does not match this
  *   simulation. The token must come from a run with the same protocol version and the same `nodes`,
- *   `peer`, `network`, `faults`, `cold` and `discovery` options
+ *   `peer`, `network`, `faults`, `cold`, `discovery` and `startTime` options
  * @throws {ConfigError} for invalid peer options
  * @example
  * ```ts
@@ -111,6 +111,12 @@ export async function runSeeds(
     if (replay !== null) await seeds.run(replay.seed, replay.kept, true);
     else for (const seed of sim.seeds) await seeds.run(seed, null, seed === sim.seeds.at(-1));
     seeds.emitTrace();
+    if (replay !== null) {
+      nodeConsole.warn(
+        `The replay of seed ${replay.seed} passed. If your code or the lockmesh release has ` +
+          'changed, the token may now describe a different run. Run all seeds to confirm a fix.',
+      );
+    }
     return seeds.report(replay === null);
   } finally {
     uninstall();
@@ -125,7 +131,7 @@ function parseReplayToken(token: string, { fingerprint }: ResolvedSim): ReplayTo
     `Cannot replay: the token ${describeValue(token)} is from a run with different options ` +
       `(its fingerprint is ${replay.fingerprint}, but this run's is ${fingerprint}). ` +
       'These options must match the original run: nodes, peer, network, faults, cold and ' +
-      'discovery',
+      'discovery, as well as startTime',
   );
 }
 
@@ -210,16 +216,16 @@ class Seeds {
     const setup = { sim: this.#sim, seed: run.seed, steps, keepsSites: true, recorder };
     const last = await runOnce(setup, this.#scenario);
     // A scenario that is not deterministic may pass this time.
-    return last.failure?.source === run.failure?.source ? last : run;
+    return originOf(last.failure) === originOf(run.failure) ? last : run;
   }
 
-  /** Returns the indices of the faults that are needed for a failure from the same source. */
+  /** Returns the indices of the faults that are needed for the same failure. */
   async #needed({ seed, failure }: OneRun, all: readonly FaultStep[]): Promise<readonly number[]> {
     const indices = all.map((_, index) => index);
     if (!this.#sim.shrinks) return indices;
     const isSame = async (some: readonly number[]): Promise<boolean> => {
       const run = await this.#play(seed, pick(all, some));
-      return run.failure !== null && run.failure.source === failure?.source;
+      return originOf(run.failure) === originOf(failure);
     };
     return await fewest(indices, isSame, shrinkRunsMax);
   }
@@ -246,7 +252,7 @@ class Seeds {
   }
 
   #failureOf(
-    { seed, failure, events, faults }: OneRun,
+    { seed, failure, events, faults, notes }: OneRun,
     all: readonly FaultStep[],
     needed: readonly number[],
   ): SimFailure {
@@ -257,6 +263,7 @@ class Seeds {
       cause: failure?.error,
       events,
       faults,
+      notes,
       repeat: this.#describeRepeat(token),
       seed,
       source: failure?.source ?? 'scenario',
@@ -279,6 +286,19 @@ class Seeds {
       this.#effects.set(effect, (this.#effects.get(effect) ?? 0) + count);
     }
   }
+}
+
+/**
+ * Identifies a failure, so that shrinking does not replace it with a different one. A check has
+ * its name. A thrown error also has its two nearest locations in the user's code, which cover an
+ * assertion helper, and the words of its message before the first value.
+ */
+function originOf(failure: OneRun['failure']): string | undefined {
+  if (!failure || !/^(scenario$|node )/.test(failure.source)) return failure?.source;
+  const frames = String(Object(failure.error).stack).split('\n');
+  const places = frames.flatMap((frame) => firstLocation(frame, isInPackage) ?? []);
+  const words = /^[\p{L} ]*/u.exec(messageOf(failure.error));
+  return [failure.source, ...places.slice(0, 2), words].join('\n');
 }
 
 function pick(all: readonly FaultStep[], indices: readonly number[]): readonly FaultStep[] {

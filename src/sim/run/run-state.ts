@@ -8,12 +8,15 @@ import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
 import { Faults } from '../faults/faults.ts';
 import { WallClocks } from '../faults/wall-clocks.ts';
+import type { Clock } from '../guards/run-context.ts';
 import type { TraceRecorder } from '../trace/recorder.ts';
 import { Discovery } from '../world/discovery.ts';
 import type { Host, HostSetup } from '../world/host.ts';
 import type { Link } from '../world/link.ts';
 import { Points } from '../world/point.ts';
+import { Stream } from '../world/random.ts';
 import { type SeenStep, World } from '../world/world.ts';
+import { ApplicationLog } from './application-log.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
 import { GoalTracker } from './goal-tracker.ts';
@@ -54,6 +57,9 @@ export class RunState {
   readonly goalTracker: GoalTracker = new GoalTracker();
   readonly grants: { count: number; underFault: number } = { count: 0, underFault: 0 };
   readonly trail: EventTrail;
+  readonly applicationLog: ApplicationLog;
+  /** The clock of everything outside the simulated machines. It shows true time. */
+  readonly outsideClock: Clock;
   /** Listeners that are called when a host's process exits or crashes. */
   readonly onDeath: Set<(host: Host) => void> = new Set();
   /** Listeners that are called before `heal` ends the faults. */
@@ -70,6 +76,16 @@ export class RunState {
     const mesh = meshOf(options, seed);
     const world = new World({ seed, latency: options.latency });
     world.network.isTls = options.isTls;
+    world.kernel.wallAtZeroMs = options.startMs;
+    this.outsideClock = {
+      timeOrigin: options.startMs,
+      programRandom: Stream.of(seed, 'globals'),
+      wall: () => options.startMs + world.nowMs,
+      monotonic: () => world.nowMs,
+      sleep: (ms, callback) => this.later(ms, callback),
+    };
+    this.applicationLog = new ApplicationLog(world);
+    world.watch(this.applicationLog);
     this.options = options;
     this.seed = seed;
     this.world = world;

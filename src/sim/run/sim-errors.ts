@@ -64,6 +64,8 @@ export interface SimFailureDetails {
   readonly at: number;
   /** The underlying error, either thrown by the scenario or reported by a check. */
   readonly cause: unknown;
+  /** Lines from `sim.log()` and injected faults, with the requests around them, in order. */
+  readonly notes?: readonly string[];
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
@@ -99,6 +101,8 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   override readonly name = 'SimFailure';
   /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_FAILURE';
+  /** Lines from `sim.log()` and injected faults, with the requests around them, in order. */
+  readonly notes: readonly string[];
   /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;
   /** The last events before the failure, in order. */
@@ -133,6 +137,7 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
     this.at = details.at;
     this.events = details.events;
     this.faults = details.faults;
+    this.notes = details.notes ?? [];
     this.repeat = details.repeat;
     this.seed = details.seed;
     this.source = details.source;
@@ -140,11 +145,13 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   }
 }
 
-function messageOf({ at, cause, events, faults, repeat, seed, source }: SimFailureDetails): string {
+function messageOf(details: SimFailureDetails): string {
+  const { at, cause, events, faults, notes = [], repeat, seed, source } = details;
   const what = isError(cause) ? cause.message : String(cause);
   return [
     `Seed ${seed} failed after ${formatMs(at)} (${source}): ${what}`,
     ...(faults.length > 0 ? ['Faults:', ...indented(faults)] : []),
+    ...(notes.length > 0 ? ['Log and requests:', ...indented(notes)] : []),
     ...(events.length > 0 ? ['Last events:', ...indented(events.slice(-shownMax))] : []),
     `To reproduce: ${repeat}`,
   ].join('\n');

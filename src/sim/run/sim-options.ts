@@ -1,6 +1,7 @@
 /** Option types for `runSim`. resolve-sim.ts validates the options and applies the defaults. */
 
 import type { PeerOptions } from '../../peer/api/options.ts';
+import type { ScheduledRun } from '../../peer/api/schedule.ts';
 import type { Plan } from '../deprecated/plan.ts';
 import type { Swarm } from '../faults/swarm.ts';
 import type { Trace } from '../trace/trace-event.ts';
@@ -249,6 +250,14 @@ export interface SimOptions {
    * @default true
    */
   readonly shrink?: boolean | undefined;
+  /**
+   * The wall time at which each run starts, as a `Date` or in milliseconds since the Unix epoch.
+   * It must be in the years 2025 to 2079. The scenario begins once the mesh has formed, which
+   * takes milliseconds with fixed voters, and about 40 s with DNS discovery.
+   *
+   * @default 2026-01-01T00:00Z
+   */
+  readonly startTime?: ScheduledRun['due'] | number | undefined;
   /**
    * Maximum duration of a run, in milliseconds of virtual time, including mesh startup. If a run
    * takes longer, it fails with an error that lists the calls that were still waiting.

@@ -1,8 +1,18 @@
 /** Simulates calls to an external service, such as a database, over links that can fail. */
 
+import { nodeTimers } from '../../peer/runtime/node-timers.ts';
+import { runIn, runOn } from '../guards/run-context.ts';
 import { outside } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
+
+interface OutsideCall<Result> {
+  readonly act: () => Result | Promise<Result>;
+  readonly label?: string | undefined;
+}
+
+/** Maximum real time for one call of `sim.real`. */
+const realMsMax = 30_000;
 
 /**
  * Runs `act` outside any simulated machine after one network delay, and returns its result after a
@@ -12,18 +22,23 @@ import type { Process } from '../world/process.ts';
 export function callOutside<Result>(
   runState: RunState,
   process: Process,
-  act: () => Result | Promise<Result>,
+  { act, label }: OutsideCall<Result>,
 ): Promise<Result> {
-  const { kernel, network } = runState.world;
+  const { points, world } = runState;
+  const { kernel, network } = world;
+  const host = world.hosts.get(process.name);
+  const madeAtMs = world.nowMs;
   const requestLink = network.link(process.name, outside);
   const responseLink = network.link(outside, process.name);
   const wait = runState.waits.begin(process, 'is waiting for request() to return');
   return new Promise((resolve, reject) => {
     if (!process.isAlive) return;
+    process.application.activeCount += 1;
     const respond = (settle: () => void): void => {
       const run = (): void => {
         kernel.noteMicrotasks();
         runState.waits.end(wait);
+        process.application.activeCount -= 1;
         settle();
       };
       responseLink.whenOpen(null, () => {
@@ -33,7 +48,12 @@ export function callOutside<Result>(
     };
     const run = (): void => {
       kernel.noteMicrotasks();
-      callAsync(act).then(
+      world.onRequest({
+        host: process.name,
+        label: label ?? String(act),
+        delayMs: world.nowMs - madeAtMs,
+      });
+      runOn(runState.outsideClock, () => callAsync(act)).then(
         (result) => respond(() => resolve(result)),
         (error: unknown) => respond(() => reject(error)),
       );
@@ -42,7 +62,38 @@ export function callOutside<Result>(
       const delayUs = requestLink.delayUs(requestLink.next());
       kernel.after(delayUs, { kind: 'deliver', actor: null, detail: 'request', run });
     };
-    process.machine.whenAwake(() => requestLink.whenOpen(null, send));
+    const leave = (): void => {
+      points.reach('request sent', host);
+      process.machine.whenAwake(() => requestLink.whenOpen(null, send));
+    };
+    points.reach('request made', host);
+    if (!points.defersRequests) return leave();
+    kernel.after(0, { kind: 'turn', actor: process, detail: 'request', run: leave });
+  });
+}
+
+/** Runs `act` outside the simulation. Virtual time stands still until it has finished. */
+export function callReal<Result>(
+  runState: RunState,
+  act: () => Result | Promise<Result>,
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    runState.world.kernel.waitFor((done) => {
+      if (runState.failure !== null) return done();
+      const giveUp = (): void => {
+        const message =
+          `sim.real() did not finish within ${realMsMax} ms. Virtual time stands still during ` +
+          'the call, so it must not wait for a simulated node, or for a row that one has locked';
+        runState.fail('real world', new Error(message));
+        done();
+      };
+      void runIn(undefined, async () => {
+        const timer = nodeTimers.setTimeout(giveUp, realMsMax);
+        await callAsync(act).then(resolve, reject);
+        nodeTimers.clearTimeout(timer);
+        done();
+      });
+    });
   });
 }
 

@@ -109,6 +109,7 @@ export class SimNode {
       if (this.#programs.some((program) => program.isShutdownError(error))) return;
       runState.fail(`node ${this.id}`, error);
     };
+    host.onExit = (how) => runState.faults.exit(host, how);
     host.onRemoved = () => {
       this.resume();
       for (const end of this.#restartFns.splice(0)) end();
@@ -191,6 +192,10 @@ export class SimNode {
    * Shuts down the process gracefully, as during a deployment. First the `signal` of each program
    * aborts, then the peer closes, and finally the process exits. The node stays down, as it does
    * after `crash()`. Does nothing if the process has already exited or is still starting.
+   *
+   * If a program has a `SIGTERM` handler, that handler runs and must close the peer itself. The
+   * process then ends when it calls `process.exit()`, or when it has no timers and requests left.
+   * It is killed after 30 s, or after `drain` if that is longer.
    *
    * If the node is paused, the shutdown still starts immediately. However, the node cannot send
    * messages until it resumes, so the process may take longer to exit.

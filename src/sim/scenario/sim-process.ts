@@ -1,7 +1,11 @@
 /** The simulated environment of a program: its peer, clocks, random numbers and network. */
 
+import { isAbsolute } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import type { Peer } from '../../peer/api/peer.ts';
-import { functionOf, knownOptions, msOf } from '../refusals.ts';
+import { importCopy } from '../guards/module-copies.ts';
+import { currentRun } from '../guards/run-context.ts';
+import { functionOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
@@ -19,13 +23,11 @@ export interface SimSleepOptions {
  * lifetime of the simulated process. Its functions do not depend on `this`, so you can pass them
  * individually to the service under test.
  *
- * Inside a program, `Date`, `performance.now()`, `performance.timeOrigin` and
- * `AbortSignal.timeout()` use the node's clocks. In the scenario function and in `request()`
- * callbacks, these APIs instead use the simulation's virtual time, which starts at
- * 2026-01-01T00:00Z.
+ * Inside a program, timers, `Date`, `performance.now()` and `AbortSignal.timeout()` use the node's
+ * clocks. A pause delays the timers, and a crash cancels them. In the scenario function and in
+ * `request()` callbacks, these APIs instead use the simulation's virtual time.
  *
- * If the process is paused, a signal from `AbortSignal.timeout()` does not abort until the process
- * resumes. If the process crashes, the signal never aborts.
+ * `createPeer()` returns this process's peer, and `process.exit()` ends only this process.
  *
  * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
  * `pino.destination(file)`. Pino transports do not work in a simulation. If you call
@@ -50,6 +52,15 @@ export interface SimProcess {
   readonly connect: (node: string, service: string) => SimChannel;
   /** Calls `onChannel` for each channel that is opened to `service` on this node. */
   readonly listen: (service: string, onChannel: (channel: SimChannel) => void) => void;
+  /**
+   * Imports an ES module or a CommonJS module, and runs its top level in this process. The process
+   * gets its own copy of each imported file outside `node_modules`. Node loads the files, so a test
+   * runner's transforms and module mocks do not apply.
+   *
+   * @param url a file URL, such as `new URL('app.js', import.meta.url)`, or an absolute path
+   * @returns the module's exports
+   */
+  readonly load: <Exports = Record<string, unknown>>(url: string | URL) => Promise<Exports>;
   /** Returns the time on the node's monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Returns a seeded random number from 0 (inclusive) to 1 (exclusive). */
@@ -96,9 +107,11 @@ export function createSimProcess(
     signal,
     connect: (node, service) => connectTo(runState, process, { node, service }),
     listen: (service, onChannel) => listenOn(runState, process, { service, onChannel, onError }),
+    load: async <Exports>(url: string | URL) => (await loadOn(runState, process, url)) as Exports,
     now: () => process.monotonic(),
     random: () => randomStream.next() / 0x1_0000_0000,
-    request: (act) => callOutside(runState, process, functionOf('call', act, 'the request')),
+    request: (act) =>
+      callOutside(runState, process, { act: functionOf('call', act, 'the request') }),
     sleep: (ms, options = {}) => {
       // Allow unknown keys if there is a `signal`, so that callers can pass a lock or a
       // `SimProcess` as the options.
@@ -107,6 +120,22 @@ export function createSimProcess(
     },
     wall: () => process.wall(),
   };
+}
+
+function loadOn(runState: RunState, process: Host['process'], url: string | URL): Promise<unknown> {
+  const href = typeof url === 'string' && isAbsolute(url) ? pathToFileURL(url).href : String(url);
+  if (!href.startsWith('file:')) {
+    refuse(
+      'load',
+      "pass an absolute path or a file URL, as in new URL('app.js', import.meta.url)",
+      href,
+    );
+  }
+  const run = process.enter(currentRun);
+  if (run === undefined)
+    throw new Error('Cannot load: call load() in a program, not in sim.real()');
+  const { application } = process;
+  return importCopy(new URL(href), { application, kernel: runState.world.kernel, run });
 }
 
 function sleepOn(

@@ -4,6 +4,7 @@
  */
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
+import { isError } from '../../peer/api/words.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { createSimProcess, type SimProcess } from './sim-process.ts';
@@ -68,8 +69,15 @@ export class Program {
   /** Returns whether `error` is an expected result of aborting the program. */
   isShutdownError(error: unknown): boolean {
     const { aborted, reason } = this.#abortController.signal;
-    return aborted && (error === reason || error instanceof PeerClosedError);
+    return (
+      aborted && (error === reason || isAbortBy(reason, error) || error instanceof PeerClosedError)
+    );
   }
+}
+
+/** Node's own functions, such as its timers, wrap a signal's reason in an `AbortError`. */
+function isAbortBy(reason: unknown, error: unknown): boolean {
+  return isError(error) && error.name === 'AbortError' && error.cause === reason;
 }
 
 /** Returns whether `error` is a failed assertion from `node:assert`, vitest, chai or Jest. */

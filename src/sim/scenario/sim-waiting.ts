@@ -72,6 +72,7 @@ export async function waitAt(runState: RunState, awaited: AwaitedEvent): Promise
   const { point, node } = awaited;
   const act = 'wait for a protocol event';
   wordOf(act, point, { what: 'the point', of: pointNames });
+  if (point === 'request made') runState.points.defersRequests = true;
   const bounds = { what: 'nth', least: 1, most: 1_000_000_000, whole: true };
   const nth = numberOf(act, awaited.nth ?? 1, bounds);
   const timeout = timeoutOf(act, awaited.timeout);

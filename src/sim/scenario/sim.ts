@@ -2,10 +2,14 @@
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Shape } from '../faults/fault.ts';
-import { knownOptions, msOf, refuse } from '../refusals.ts';
+import { reportEscape } from '../guards/escapes.ts';
+import { currentRun } from '../guards/run-context.ts';
+import { functionOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import { outside } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Point } from '../world/point.ts';
+import { Process } from '../world/process.ts';
+import { callOutside, callReal } from './outside.ts';
 import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';
 import { SimNode, type SimNodeName } from './sim-node.ts';
@@ -364,6 +368,47 @@ export class Sim {
   }
 
   /**
+   * Makes a request from whichever simulated process calls it, like `request` in
+   * {@link SimProcess}. Use it in a mock of `fetch` or of a database client that all nodes share.
+   * Outside a process, it just calls `act`.
+   *
+   * @param label describes the request in reports and traces. The default is the source of `act`
+   * @example
+   * ```ts
+   * const rows = new Map([['invoice:42', 'paid']]);
+   * const select = (id: string) => sim.request(() => rows.get(id), `SELECT ${id}`);
+   * console.log(await sim.node('a').run(() => select('invoice:42'))); // => paid
+   * ```
+   */
+  async request<Result>(act: () => Result | Promise<Result>, label?: string): Promise<Result> {
+    functionOf('call', act, 'the request');
+    if (typeof (label ?? '') !== 'string') refuse('call', 'the label must be a string', label);
+    const caller = currentRun()?.clock;
+    if (!(caller instanceof Process)) return await act();
+    if (this.#runState.world.hosts.get(caller.name)?.machine !== caller.machine) {
+      const instead = 'create your mocks inside the scenario, and run such tests one at a time';
+      throw reportEscape({ label: 'sim.request of a different run', instead });
+    }
+    return await callOutside(this.#runState, caller, { act, label });
+  }
+
+  /**
+   * Runs `act` with real timers, files and sockets, while virtual time stands still. Calls run one
+   * at a time, so the run is deterministic as long as their results are. `act` must not wait for a
+   * simulated node, and the run fails if it takes more than 30 s.
+   *
+   * @example
+   * ```ts
+   * const digest = await sim.real(() => crypto.subtle.digest('SHA-256', new Uint8Array(1)));
+   * console.log(digest.byteLength); // => 32
+   * ```
+   */
+  async real<Result>(act: () => Result | Promise<Result>): Promise<Result> {
+    functionOf('call', act, 'the real work');
+    return await (currentRun() === undefined ? act() : callReal(this.#runState, act));
+  }
+
+  /**
    * Adds a line to the event log that is shown in failure reports.
    *
    * @example
@@ -373,6 +418,7 @@ export class Sim {
    */
   log(line: string): void {
     this.#runState.trail.note(line);
+    this.#runState.applicationLog.log(line);
   }
 
   /**

@@ -22,6 +22,7 @@ export type EventKind =
   | 'link'
   | 'other'
   | 'quiet'
+  | 'request'
   | 'fault'
   | 'violation';
 

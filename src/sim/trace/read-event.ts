@@ -43,7 +43,13 @@ import type { RecordSlot, StoredRecord } from '../../protocol/model/record.ts';
 import { isName, isValue } from '../../protocol/model/resources.ts';
 import { writeFrame } from '../../protocol/wire/frame.ts';
 import * as read from './readers.ts';
-import type { RecordedEvent, RecordedStep, TraceFault, TraceViolation } from './trace-event.ts';
+import type {
+  RecordedEvent,
+  RecordedStep,
+  TraceFault,
+  TraceRequest,
+  TraceViolation,
+} from './trace-event.ts';
 
 const { checked, flag, list, nullable, object, oneOf, optional, text, union, whole } = read;
 
@@ -295,6 +301,8 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
   resultPrefix: optional(text),
 });
 
+const requests = optional(list(object<TraceRequest>({ at, host: text, what: text })));
+
 const peerHead = object<Omit<RecordedStep, 'type'>>({
   peer,
   incarnation,
@@ -303,12 +311,13 @@ const peerHead = object<Omit<RecordedStep, 'type'>>({
   wall: whole(),
   at: optional(at),
   host: optional(text),
+  requests,
   killed: (value, field) => optional(flag)(value, field) || undefined,
 });
 
 const phase = oneOf('begins', 'ends', 'once');
 const worldEvent = union<TraceFault | TraceViolation, 'type'>('an event', 'type', {
-  fault: { at, fault: whole(1), what: text, phase, hosts: list(text) },
+  fault: { at, fault: whole(1), what: text, phase, hosts: list(text), requests },
   violation: { at, check: text, message: text },
 });
 

@@ -6,7 +6,8 @@ import { hideInInput, hideInOutput } from '../../peer/trace/hide-records.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
 import type { Host } from '../world/host.ts';
-import type { SeenFault, SeenStep, World, WorldListener } from '../world/world.ts';
+import type { SeenFault, SeenRequest, SeenStep, World, WorldListener } from '../world/world.ts';
+import { describeRequest } from './describe-request.ts';
 import { mergeTraces } from './merge.ts';
 import type { RecordedEvent, Trace, TraceFault } from './trace-event.ts';
 
@@ -82,6 +83,14 @@ export class TraceRecorder implements WorldListener {
     for (const fault of this.#open) {
       if (fault.hosts.length > 0 && fault.hosts.every((name) => names.has(name))) this.#undo(fault);
     }
+  }
+
+  /** Adds a field instead of an event, because released programs know all event types. */
+  onRequest(request: SeenRequest): void {
+    const last = this.#events.at(-1);
+    if (last === undefined || last.type === 'violation') return;
+    const entry = { at: this.#atMs, host: request.host, what: describeRequest(request) };
+    this.#events.splice(-1, 1, { ...last, requests: [...(last.requests ?? []), entry] });
   }
 
   onViolation(check: string, message: string): void {

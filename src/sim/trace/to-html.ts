@@ -44,7 +44,7 @@ export interface HtmlOptions {
  */
 export function traceToHtml(trace: Trace, options: HtmlOptions = {}): string {
   knownOptions('draw trace', options, ['report', 'title']);
-  const timeline = timelineOf(withFindings(trace, options.report));
+  const timeline = timelineWithRequests(withFindings(trace, options.report));
   const title = escaped(options.title ?? 'Trace');
   const shown = (_: string, each: unknown) => (typeof each === 'string' ? printable(each) : each);
   // Escape "<" so that the data cannot close its script element.
@@ -91,6 +91,40 @@ function withFindings(trace: Trace, report: TraceReport | undefined): Trace {
   });
 }
 
+/** Builds a timeline in which each request is an event in its machine's lane. */
+function timelineWithRequests(trace: Trace): Timeline {
+  // A request passes through `timelineOf` as an instant fault, which has the same fields.
+  const hosts = new Map<string, string>();
+  const expanded = trace.flatMap((event) => {
+    const requests = event.type === 'violation' ? [] : (event.requests ?? []);
+    const added = requests.map(({ at, host, what }): WorldEvent => {
+      const id = `request:${hosts.size + 1}`;
+      hosts.set(id, host);
+      return { type: 'fault', phase: 'once', fault: 0, id, cause: null, at, what, hosts: [host] };
+    });
+    return [event, ...added];
+  });
+  const timeline = timelineOf(expanded);
+  const events = timeline.events.map((each): TimelineEvent => {
+    const host = hosts.get(each.event.id);
+    return host ? { ...each, kind: 'request', lane: timeline.lanes.indexOf(host) } : each;
+  });
+  const faults = timeline.faults.filter(({ from }) => events[from]?.kind === 'fault');
+  return { ...timeline, events, faults };
+}
+
+/**
+ * Returns the event at which the page opens: the failure, or else the last fault. A scenario
+ * usually asserts long after the damage was done, so the last fault also stands in for that.
+ */
+function focusOf({ events }: Timeline): number {
+  const failure = events.findIndex(({ kind }) => kind === 'violation');
+  const fault = events.findLastIndex(({ kind }) => kind === 'fault');
+  const event = events[failure]?.event;
+  const isPrecise = event?.type === 'violation' && event.check !== 'scenario';
+  return isPrecise || fault < 0 ? failure : fault;
+}
+
 /** Returns the CSS class and the text of the verdict label in the header. */
 function verdictOf(
   { events }: Timeline,
@@ -132,6 +166,7 @@ function headerOf(timeline: Timeline, title: string, report: TraceReport | undef
 
 const legend: readonly (readonly [string, string, string])[] = [
   ['call', '', 'API call'],
+  ['request', '', 'request'],
   ['granted', '', 'granted'],
   ['failed', '', 'failed'],
   ['lost', '', 'lost'],
@@ -170,6 +205,7 @@ function dataOf(timeline: Timeline): PageData {
     lanes,
     resources,
     kinds,
+    focus: focusOf(timeline),
     events,
     faults,
     messages: messages.map((each) => ({ ...each, resources: numbered(each.resources) })),

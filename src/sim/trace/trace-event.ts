@@ -2,6 +2,16 @@
 
 import type { TraceRecord } from '../../peer/api/trace-record.ts';
 
+/** A program's request, at the moment when it reaches the external system. */
+export interface TraceRequest {
+  /** The virtual time of the arrival, in milliseconds. */
+  readonly at: number;
+  /** The machine that made the request. */
+  readonly host: string;
+  /** A description of the request. */
+  readonly what: string;
+}
+
 /** The fields that the simulator adds to a peer's trace records. */
 export interface FromSimulator {
   /** The virtual time of the event, in milliseconds. */
@@ -10,6 +20,8 @@ export interface FromSimulator {
   readonly host?: string;
   /** Whether the process was killed. */
   readonly killed?: true;
+  /** The requests that arrived between this event and the next. */
+  readonly requests?: readonly TraceRequest[];
 }
 
 /** The start or the end of a fault. */
@@ -27,6 +39,8 @@ export interface TraceFault {
   readonly hosts: readonly string[];
   /** A description of the fault. */
   readonly what: string;
+  /** The requests that arrived between this event and the next. */
+  readonly requests?: readonly TraceRequest[];
 }
 
 /** A violation that a check found. */

@@ -12,6 +12,7 @@ import type {
   WatchedStep,
 } from '../../peer/runtime/runtime.ts';
 import { peerId } from '../../protocol/model/ids.ts';
+import { callCatching } from '../guards/run-context.ts';
 import type { Instance } from './discovery.ts';
 import { Disk } from './disk.ts';
 import type { Effects } from './effects.ts';
@@ -66,6 +67,11 @@ export interface Kill {
   readonly disk: 'last write kept' | 'last write lost' | 'wiped';
 }
 
+/** Time between SIGTERM and SIGKILL. This is the default in Kubernetes. */
+const gracePeriodMs = 30_000;
+
+const exitPollUs = 10_000;
+
 /** Returns the URL at which a machine's peer listens. */
 export function urlOf(machine: string, port = 7400): string {
   return `ws://${machine}:${port}`;
@@ -91,6 +97,8 @@ export class Host {
   abortPrograms: () => boolean = () => false;
   /** Called when this host's instance is permanently removed, so that its faults can end. */
   onRemoved: () => void = () => {};
+  /** Called when the process must end without a fault, as after `process.exit()`. */
+  onExit: (how: string) => void = () => {};
   /** Called with each application error that the peer has caught. */
   onCaught: StepWatcher['onCaught'];
   readonly #world: HostWorld;
@@ -177,6 +185,8 @@ export class Host {
     if (this.#process !== process || !process.isAlive) return await new Promise(() => {});
     this.#peer = peer;
     this.#started = process;
+    process.application.peer = peer;
+    process.application.onExit = (how) => process.isAlive && this.onExit(how);
     // A warning may reach the application without a core step.
     peer.on('warning', () => this.#world.kernel.noteMicrotasks());
     peer.on('close', (error) => {
@@ -216,11 +226,31 @@ export class Host {
       await beforeClose();
     }
     if (process.isAlive && this.abortPrograms()) await process.turnEnded();
-    if (process.isAlive) await process.enter(() => this.#peer?.close({ drain: drainMs }));
+    if (process.isAlive && process.application.events.listenerCount('SIGTERM') > 0) {
+      await this.#terminate(process, Math.max(drainMs, gracePeriodMs));
+    } else if (process.isAlive) await process.enter(() => this.#peer?.close({ drain: drainMs }));
     if (this.#process !== process || !process.isAlive) return;
     this.#peer = null;
     process.die();
     this.#world.network.died(process, 'reset');
+  }
+
+  /**
+   * Leaves the shutdown to the application's handlers. Resolves once the process has exited, or has
+   * nothing left that would keep a real process alive.
+   */
+  async #terminate(process: Process, graceMs: number): Promise<void> {
+    const { kernel } = this.#world;
+    const { application } = process;
+    const deadlineUs = kernel.nowUs + graceMs * 1_000;
+    process.sleep(0, () => callCatching(() => application.events.emit('SIGTERM', 'SIGTERM')));
+    do {
+      await new Promise<void>((resolve) => {
+        const run = (): void => resolve(kernel.noteMicrotasks());
+        kernel.after(exitPollUs, { kind: 'timer', actor: null, detail: 'exit', run });
+      });
+      if (kernel.nowUs >= deadlineUs) application.onExit(`is killed ${graceMs} ms after SIGTERM`);
+    } while (process.isAlive && (this.isUp || application.activeCount > 0));
   }
 
   #createProcess(): Process {
@@ -244,6 +274,7 @@ export class Host {
       disk: this.disk,
       hasUniqueIds: this.#hasUniqueIds,
       random: Stream.of(seed, `node/${this.name}/${this.#starts}`),
+      programRandom: Stream.of(seed, `globals/${this.name}/${this.#starts}`),
       equip: (process) =>
         this.instance?.equip(process) ?? { transport: network.transport(process, url) },
     });

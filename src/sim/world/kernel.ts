@@ -10,6 +10,7 @@
  */
 
 import { microtasks } from './drain.ts';
+import { wallAtZeroMs } from './machine-clock.ts';
 import { RollingHash } from './rolling-hash.ts';
 import { type Actor, type EventKind, Schedule, type Scheduled, type Task } from './schedule.ts';
 
@@ -33,12 +34,16 @@ interface TurnEnd {
   callback(): void;
 }
 
+type RealWork = (done: () => void) => void;
+
 /** The reason why a run cannot continue. */
 export type Halt = 'time-limit' | 'task-limit' | 'standstill' | 'nothing-left';
 
 export class Kernel {
   /** The current true time. */
   nowUs = 0;
+  /** The wall time at true time 0. It must be set before any machine is created. */
+  wallAtZeroMs: number = wallAtZeroMs;
   /** Number of tasks that have run. */
   taskCount = 0;
   readonly hash: RollingHash = new RollingHash();
@@ -54,6 +59,7 @@ export class Kernel {
   #tasksBefore = 0;
   #turnEnds: TurnEnd[] = [];
   #hasMicrotasks = false;
+  readonly #realWork: RealWork[] = [];
 
   /** Schedules a task. If its time has passed, it runs after the current task. */
   add(task: Task): Scheduled {
@@ -69,6 +75,12 @@ export class Kernel {
   /** Calls `callback` when the current turn, including its microtasks, is complete. */
   atEndOfTurn(actor: Actor, callback: () => void): void {
     this.#turnEnds.push({ actor, callback });
+  }
+
+  /** Runs real asynchronous work within the current turn, one piece at a time. */
+  waitFor(work: RealWork): void {
+    this.#realWork.push(work);
+    this.#hasMicrotasks = true;
   }
 
   /** Notes that a promise may have settled, so that microtasks run before anything else. */
@@ -87,6 +99,10 @@ export class Kernel {
         if (this.#hasMicrotasks) {
           this.#hasMicrotasks = false;
           await microtasks();
+          const work = this.#realWork.shift();
+          if (work === undefined) continue;
+          await new Promise<void>(work);
+          this.#hasMicrotasks = true;
         } else this.#endTurns();
       }
       this.afterTurn();

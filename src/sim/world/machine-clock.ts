@@ -13,7 +13,7 @@ export interface ClockSetting {
   readonly driftPpm: number;
 }
 
-/** The wall time at true time 0: 2026-01-01T00:00Z, in milliseconds since the Unix epoch. */
+/** The default wall time at true time 0: 2026-01-01T00:00Z, in milliseconds since 1970. */
 export const wallAtZeroMs = 1_767_225_600_000;
 
 export class MachineClock {
@@ -24,8 +24,14 @@ export class MachineClock {
   /** The causes of the active freezes. */
   readonly #freezes = new Set<object>();
   #offsetUs: number;
+  readonly #zeroMs: number;
 
-  constructor({ offsetMs, driftPpm }: ClockSetting, startUs: number) {
+  constructor(
+    { offsetMs, driftPpm }: ClockSetting,
+    startUs: number,
+    zeroMs: number = wallAtZeroMs,
+  ) {
+    this.#zeroMs = zeroMs;
     this.#shownUs = startUs;
     this.#driftPpm = driftPpm;
     this.#offsetUs = offsetMs * 1_000;
@@ -40,7 +46,7 @@ export class MachineClock {
 
   /** Returns the wall time, in milliseconds since the Unix epoch. */
   wallMs(trueUs: number): number {
-    return wallAtZeroMs + (trueUs + this.#offsetUs) / 1_000;
+    return this.#zeroMs + (trueUs + this.#offsetUs) / 1_000;
   }
 
   /** Whether the monotonic clock is stopped. */

@@ -23,7 +23,7 @@ export class Machine {
   constructor(kernel: Kernel, name: string, clock: ClockSetting & { readonly startUs: number }) {
     this.#kernel = kernel;
     this.name = name;
-    this.clock = new MachineClock(clock, clock.startUs);
+    this.clock = new MachineClock(clock, clock.startUs, kernel.wallAtZeroMs);
   }
 
   get isPaused(): boolean {

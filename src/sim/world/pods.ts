@@ -8,7 +8,6 @@ import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import { type HostedPod, readPodList } from '../../protocol/discovery/own-pod.ts';
 import { type Pod, requestMsMax } from '../../protocol/discovery/pods.ts';
 import type { Kernel } from './kernel.ts';
-import { wallAtZeroMs } from './machine-clock.ts';
 
 type Status = Pick<Pod, 'container' | 'startedAt'>;
 
@@ -62,7 +61,8 @@ export class SimPod {
 
   /** Marks the pod as Terminating. There is no lag, because the API server sets this itself. */
   terminate(graceMs: number): void {
-    this.shown = { deletedAt: wallAtZeroMs + this.#kernel.nowUs / 1_000 + graceMs, ...this.shown };
+    const { nowUs, wallAtZeroMs } = this.#kernel;
+    this.shown = { deletedAt: wallAtZeroMs + nowUs / 1_000 + graceMs, ...this.shown };
   }
 
   /** Converts a pod list into the discovery response for the peer in one container. */

@@ -20,6 +20,7 @@ import type { SeenStep, WorldListener } from './world.ts';
  * - `link up`, `link down`: a node's connection to another peer has opened or closed.
  * - `mark asked`: a voter has started saving its high-water mark to disk. The voter uses this
  *   number after a restart to make sure that fencing tokens keep increasing.
+ * - `request made`, `request sent`: a program has called `request()`, or that request has left.
  */
 export type Point =
   | `${Message['type']} sent`
@@ -29,7 +30,9 @@ export type Point =
   | 'claim lost'
   | 'link up'
   | 'link down'
-  | 'mark asked';
+  | 'mark asked'
+  | 'request made'
+  | 'request sent';
 
 // A `Record` type, so that a missing message type is a compile error.
 export const messageTypes: Readonly<Record<Message['type'], true>> = Object.freeze({
@@ -75,6 +78,8 @@ export const pointNames: readonly Point[] = [
   'link up',
   'link down',
   'mark asked',
+  'request made',
+  'request sent',
 ];
 
 /**
@@ -102,6 +107,11 @@ export interface PointEvent {
 type PointListener = (event: PointEvent) => boolean;
 
 export class Points implements WorldListener {
+  /**
+   * Whether a request leaves in a task of its own, so that a fault can come between the caller's
+   * last check and the request. It is off until needed, because the task changes a seed's events.
+   */
+  defersRequests = false;
   readonly #listeners = new Set<PointListener>();
   #reached: PointEvent[] = [];
 
@@ -112,6 +122,11 @@ export class Points implements WorldListener {
 
   forget(listener: PointListener): void {
     this.#listeners.delete(listener);
+  }
+
+  /** Notes a point that is not a step of the core. */
+  reach(point: Point, host: Host | undefined): void {
+    if (host && this.#listeners.size > 0) this.#reached.push({ point, host, other: null });
   }
 
   onStep(seen: SeenStep): void {

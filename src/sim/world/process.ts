@@ -9,7 +9,9 @@ import type {
   Timer,
 } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
+import { requireOwnPeer } from '../guards/escapes.ts';
 import { runOn } from '../guards/run-context.ts';
+import { Application } from './application.ts';
 import type { Equipment } from './discovery.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
@@ -23,6 +25,7 @@ interface ProcessSetup {
   readonly disk: Disk | null;
   readonly watcher: StepWatcher;
   readonly random: Stream;
+  readonly programRandom: Stream;
   readonly hasUniqueIds?: boolean;
   readonly equip: (process: Process) => Equipment;
 }
@@ -44,6 +47,8 @@ export class Process implements Runtime, Actor {
   readonly watcher: StepWatcher;
   readonly hasUniqueIds: boolean;
   readonly timeOrigin: number;
+  readonly application: Application;
+  readonly programRandom: Stream;
   /** Always `null`, because garbage collection is not deterministic. */
   readonly collector = null;
   readonly lonePeers = null;
@@ -56,6 +61,8 @@ export class Process implements Runtime, Actor {
   constructor(setup: ProcessSetup) {
     this.machine = setup.machine;
     this.timeOrigin = this.wall() - this.monotonic();
+    this.application = new Application(this.monotonic());
+    this.programRandom = setup.programRandom;
     this.hasUniqueIds = setup.hasUniqueIds ?? false;
     this.watcher = {
       onStep: (core, step) => {
@@ -68,7 +75,10 @@ export class Process implements Runtime, Actor {
       onEnd: (core, end) => {
         if (this.#isAlive) setup.watcher.onEnd?.(core, end);
       },
-      onAsk: (ask) => setup.watcher.onAsk?.(ask),
+      onAsk: (ask) => {
+        requireOwnPeer(this.application);
+        return setup.watcher.onAsk?.(ask);
+      },
       onCaught: (error, from) => {
         if (this.#isAlive) setup.watcher.onCaught?.(error, from);
       },

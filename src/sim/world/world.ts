@@ -19,6 +19,7 @@ export interface WorldListener {
   onKilled?(host: Host): void;
   /** Called when a fault begins. Returns a function that is called when the fault ends. */
   onFault?(fault: SeenFault): () => void;
+  onRequest?(request: SeenRequest): void;
   /** Called when all faults on these hosts, and on the links between them, have ended. */
   onHealed?(hosts: readonly Host[]): void;
 }
@@ -30,6 +31,14 @@ export interface SeenFault {
   readonly hosts: readonly Host[];
   /** Whether the fault has a duration. */
   readonly lasts: boolean;
+}
+
+/** A program's request, as it arrives at the external system. */
+export interface SeenRequest {
+  readonly host: string;
+  readonly label: string;
+  /** Time since the program made the request. */
+  readonly delayMs: number;
 }
 
 /** One step of one core. */
@@ -109,6 +118,10 @@ export class World {
     return () => {
       for (const end of ends) end();
     };
+  }
+
+  onRequest(request: SeenRequest): void {
+    for (const listener of this.#listeners) listener.onRequest?.(request);
   }
 
   onHealed(hosts: readonly Host[]): void {

@@ -8,6 +8,7 @@ import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
 import { aloneOptions } from '../../peer/options/explicitly-alone.ts';
 import { limitNames } from '../../peer/options/limits.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
+import { simulatorHooks } from '../../peer/runtime/simulator-hooks.ts';
 import { secretsFromEnv, tlsFromEnv } from './access-from-env.ts';
 import { discoveryFromEnv } from './discovery-from-env.ts';
 import { warnOfMissingUnits } from './missing-units.ts';
@@ -153,7 +154,8 @@ export function optionsFromEnv(
   try {
     resolveOptions(Object.assign(options, membershipFromEnv(env, options)));
   } catch (error) {
-    blameVariable(error, env);
+    // A simulated process gets its mesh from the simulator, so a test need not configure one.
+    if (!simulatorHooks()?.isInProcess()) blameVariable(error, env);
   }
   if (options.discover === undefined && options.voters === undefined) aloneOptions.add(options);
   warnOfMissingUnits(env);

@@ -30,8 +30,8 @@ describe('RealWorldError', () => {
     expect(error.name).toBe('RealWorldError');
     expect(error.callSite).toMatch(new RegExp(`^test/sim/guards/guards\\.test\\.ts:${line}:\\d+$`));
     expect(error.message).toBe(
-      'Cannot call Math.random in a simulation: use sim.random, or the random() function passed ' +
-        `to your program (called at ${error.callSite})`,
+      'Cannot call Math.random in a simulation: use crypto.randomBytes(), or make this call ' +
+        `before the simulation starts (called at ${error.callSite})`,
     );
   });
 

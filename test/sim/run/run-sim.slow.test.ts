@@ -222,14 +222,14 @@ describe('goals', () => {
   });
 });
 
-describe('access to real time and randomness', () => {
+describe('access to the network', () => {
   test('is blocked, with an error that names the call site', async () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.sleep(1);
-      process.hrtime();
+      await fetch('data:,');
     });
     expect(failure.message).toMatch(
-      /Cannot call process\.hrtime in a simulation: .+run-sim\.slow\.test\.ts:\d+/,
+      /Cannot call fetch in a simulation: .+run-sim\.slow\.test\.ts:\d+/,
     );
   });
 
@@ -237,14 +237,14 @@ describe('access to real time and randomness', () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.node('a').run(() => {
         try {
-          return Math.random();
+          return fetch('data:,');
         } catch {
           return 0;
         }
       });
       await sim.sleep(1);
     });
-    expect(failure).toMatchObject({ source: 'real world', cause: { call: 'Math.random' } });
+    expect(failure).toMatchObject({ source: 'real world', cause: { call: 'fetch' } });
   });
 
   test('is restored after the run', async () => {

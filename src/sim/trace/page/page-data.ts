@@ -4,6 +4,8 @@ import type { EventKind } from '../describe-event.ts';
 import type { Timeline, TimelineEvent, TimelineHold, TimelineMessage } from '../timeline.ts';
 
 export interface PageData extends Pick<Timeline, 'lanes' | 'resources' | 'faults'> {
+  /** Index of the event at which the page opens, or -1. */
+  readonly focus: number;
   readonly kinds: readonly EventKind[];
   readonly events: readonly PageEvent[];
   readonly messages: readonly PageMessage[];

@@ -119,7 +119,7 @@ function labelMessages(context: Context, visible: readonly PageMessage[]): void 
   }
 }
 
-const majorKinds = new Set<EventKind>(['call', 'granted', 'failed', 'lost', 'life']);
+const majorKinds = new Set<EventKind>(['call', 'granted', 'failed', 'lost', 'life', 'request']);
 
 export function drawEvents(context: Context): void {
   const start = firstShownAt(placeAt(gutter - 10));

@@ -12,6 +12,7 @@ import {
   clampView,
   eventAt,
   firstShownAt,
+  focus,
   formatMs,
   gutter,
   holds,
@@ -280,11 +281,11 @@ drawAll();
 filter({});
 if (shown.length > 160) {
   view.scale = (view.width - gutter) / 120;
-  const focusIndex = violations[0] ?? holds[0]?.from ?? 0;
-  view.from = placeOf(focusIndex) - (violations[0] !== undefined ? 100 : 30);
+  const focusIndex = focus >= 0 ? focus : (holds[0]?.from ?? 0);
+  view.from = placeOf(focusIndex) - (focus >= 0 ? 80 : 30);
   clampView();
 } else zoomToFit();
-if (violations[0] !== undefined) select(violations[0]);
+if (focus >= 0) select(focus);
 showDetails();
 drawAll();
 /** Records the time from the start of the page load to the first paint, in milliseconds. */

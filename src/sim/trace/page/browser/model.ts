@@ -17,7 +17,7 @@ export interface Settings {
 }
 
 const data: PageData = JSON.parse(byId('data').textContent);
-export const { lanes, resources, messages, holds, faults } = data;
+export const { lanes, resources, messages, holds, faults, focus } = data;
 export const total = data.events.length;
 /** Width of the label column on the left, in pixels. */
 export const gutter = 96;
@@ -72,7 +72,7 @@ function isShown(event: PageEvent): boolean {
   const kind = kindOf(event);
   if (kind === 'violation' || kind === 'fault') return true;
   if (kind === 'quiet') return settings.keepAlives && settings.resource < 0;
-  return kind === 'life' || matchesResource(event);
+  return kind === 'life' || kind === 'request' || matchesResource(event);
 }
 
 /** Applies the filters, and recomputes the place of every event. */

@@ -1,0 +1,101 @@
+/**
+ * Detects real peers, timers and I/O that no guard has seen, because the code got them before the
+ * run. Virtual time would race past such a wait, and the run would pass without testing anything.
+ */
+
+import { createHook, type HookCallbacks } from 'node:async_hooks';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simulator-hooks.ts';
+import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
+import type { Application } from '../world/application.ts';
+import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
+import { RealWorldError, type RefusedCall } from './real-world-error.ts';
+import { currentApplication, currentRun } from './run-context.ts';
+
+const peerAdvice =
+  'call createPeer() inside node.run(). If a module keeps the peer, import ' +
+  'that module with the load() function passed to your program';
+
+const savedTimer: RefusedCall = {
+  label: 'a timer function that was saved before the run',
+  instead:
+    'import the module that saves it only through the load() function passed to your program, ' +
+    'or look the function up at each call',
+};
+
+const dynamicImport: RefusedCall = {
+  label: 'import()',
+  instead: 'use a static import, or the load() function passed to your program',
+};
+
+/** The frames between a timer's creation and the code that asked for it. */
+const timerFrame =
+  /node:(timers|internal\/(abort_controller|async_hooks|timers|util))|<anonymous>\)/;
+
+/** Test runners set real timers when a program logs or asserts. */
+const runnerPath = /node_modules[\\/]@?(vite|jest)/;
+
+/** @returns a function that ends the detection */
+export function detectEscapes(): () => void {
+  // Recent Node versions can leave promises alone, which makes the hook almost free.
+  const hook = createHook({ init: onResource, trackPromises: false } as HookCallbacks).enable();
+  subscribe('undici:request:create', onFetch);
+  Reflect.set(globalThis, simulatorHooksKey, hooks);
+  return () => {
+    hook.disable();
+    unsubscribe('undici:request:create', onFetch);
+    Reflect.deleteProperty(globalThis, simulatorHooksKey);
+  };
+}
+
+/** Fails the run if one process uses the peer that `createPeer` gave to a different process. */
+export function requireOwnPeer(owner: Application): void {
+  if (!owner.hasCreatedPeer || (currentApplication() ?? owner) === owner) return;
+  reportEscape({ label: "a different process's peer", instead: peerAdvice });
+}
+
+const hooks: SimulatorHooks = {
+  createPeer() {
+    if (currentRun() === undefined) return undefined;
+    const application = currentApplication();
+    if (application?.peer === undefined)
+      throw reportEscape({ label: 'createPeer outside a program', instead: peerAdvice });
+    application.hasCreatedPeer = true;
+    return application.peer;
+  },
+  isInProcess: () => currentApplication() !== undefined,
+  onRealPeerUsed() {
+    if (currentApplication()) reportEscape({ label: 'a real peer', instead: peerAdvice });
+  },
+};
+
+/** A mock of `fetch` has called the real one. */
+function onFetch(): void {
+  if (currentRun()) reportEscape({ label: 'fetch', instead: mockAdvice });
+}
+
+function onResource(_id: number, type: string): void {
+  const isTimer = type === 'Timeout' || type === 'Immediate';
+  if (!isTimer && type !== 'MESSAGEPORT' && !type.startsWith('FSREQ')) return;
+  const clock = currentRun()?.clock;
+  if (clock === undefined || clock.isScenario) return;
+  const stack = stackOf(onResource);
+  if (isTimer) {
+    const caller = stack
+      .split('\n')
+      .slice(1)
+      .find((line) => !timerFrame.test(line));
+    // Node's own timers, such as the one for HTTP's Date header, have no location.
+    if (firstLocation(caller, (path) => isInLibrary(path) || runnerPath.test(path)))
+      reportEscape(savedTimer);
+  } else if (type !== 'MESSAGEPORT') {
+    reportEscape({ label: 'an asynchronous file function', instead: realWorkAdvice });
+  } else if (stack.includes('node:internal/modules/esm/hooks')) reportEscape(dynamicImport);
+}
+
+/** Fails the current run, even if the caller swallows the returned error. */
+export function reportEscape(call: RefusedCall): RealWorldError {
+  const error = new RealWorldError(call, reportEscape);
+  currentRun()?.onViolation?.(error);
+  return error;
+}

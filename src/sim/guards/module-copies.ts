@@ -1,0 +1,141 @@
+/**
+ * Gives a simulated process its own copy of a service's modules. Packages are loaded only once.
+ * An ES module is copied by adding the process's tag to its URL. Node cannot unload such a copy.
+ */
+
+import Module, { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { isInPackage } from '../call-site.ts';
+import type { Application } from '../world/application.ts';
+import type { Kernel } from '../world/kernel.ts';
+import { guardWith, type Patch, patch } from './patch.ts';
+import { currentApplication, type Run, runIn } from './run-context.ts';
+
+type Exports = Record<string, unknown>;
+
+/**
+ * The loader hooks. They are a string, because Node 20 runs them in a separate thread. There,
+ * `next` returns a promise.
+ */
+const hooks = String.raw`
+const then = (value, use) => (value.then ? value.then(use) : use(value));
+
+export function resolve(specifier, context, next) {
+  const tag = /lockmesh-process=\d+$/.exec(context.parentURL)?.[0];
+  if (!tag || /^lockmesh(\/|$)/.test(specifier)) return next(specifier, context);
+  return then(next(specifier, context), (found) => {
+    if (!found.url.startsWith('file:') || found.url.includes('/node_modules/')) return found;
+    return { ...found, url: found.url + (found.url.includes('?') ? '&' : '?') + tag };
+  });
+}
+
+export function load(url, context, next) {
+  if (!url.endsWith('?lockmesh-format')) return next(url, context);
+  return then(next(url, context), ({ format }) => {
+    return { format: 'module', source: 'export default ' + JSON.stringify(format) };
+  });
+}`;
+
+/** Node's functions for registering the hooks. The synchronous one is missing before Node 22.15. */
+const loader: { register(url: string): void; registerHooks?(hooks: object): unknown } = Module;
+
+/** A module through which the first module of a graph tells `importCopy` that it is running. */
+const listenersUrl = dataUrl('export default new Map()');
+
+let preparing: Promise<Map<number, () => void>> | undefined;
+const tags = new WeakMap<Application, number>();
+let lastId = 0;
+
+interface Importer {
+  readonly application: Application;
+  readonly kernel: Kernel;
+  readonly run: Run;
+}
+
+/** Imports a module. Virtual time stands still while Node reads files, but not while they run. */
+export function importCopy(url: URL, { application, kernel, run }: Importer): Promise<Exports> {
+  const id = ++lastId;
+  const tag = `lockmesh-process=${tags.get(application) ?? id}`;
+  if (!tags.has(application)) tags.set(application, id);
+  application.modules ??= new Map();
+  const linking: Run = { ...run, isLinking: true };
+
+  const start = async (onLinked: () => void): Promise<Exports> => {
+    preparing ??= runIn(undefined, prepare);
+    const listeners = await preparing;
+    const { default: format } = await import(new URL('?lockmesh-format', url).href);
+    if (format.startsWith('commonjs')) {
+      onLinked();
+      const require = createRequire(url);
+      const exported: unknown = require(fileURLToPath(url));
+      return { default: exported, ...Object(exported) };
+    }
+    // Node links the whole graph before it runs the first import.
+    listeners.set(id, onLinked);
+    const first = `import all from ${JSON.stringify(listenersUrl)}; all.get(${id})();`;
+    const entry = `import ${JSON.stringify(dataUrl(`${first} all.delete(${id});`))};
+      export * as copy from ${JSON.stringify(url.href)};`;
+    return (await import(`${dataUrl(entry)}//${tag}`)).copy;
+  };
+
+  return new Promise((resolve, reject) => {
+    kernel.waitFor((done) => {
+      const onLinked = (): void => {
+        linking.isLinking = false;
+        done();
+      };
+      void runIn(linking, () => start(onLinked))
+        .then(resolve, reject)
+        .then(onLinked);
+    });
+  });
+}
+
+/** Registers the hooks. They stay, but change only URLs that have one of the two queries. */
+async function prepare(): Promise<Map<number, () => void>> {
+  if (loader.registerHooks) loader.registerHooks(await import(dataUrl(hooks)));
+  else loader.register(dataUrl(hooks));
+  return (await import(listenersUrl)).default;
+}
+
+function dataUrl(source: string): string {
+  return `data:text/javascript,${encodeURIComponent(source)}`;
+}
+
+/** Guards `require`, so that a copied CommonJS module requires copies too. */
+export function patchRequire(): Patch {
+  const guard = guardWith(Module.prototype.require, {
+    apply: (target, parent: NodeJS.Module, args) => {
+      const application = currentApplication();
+      const load = (): unknown => Reflect.apply(target, parent, args);
+      if (application?.modules === undefined) return load();
+      const [id] = args;
+      if (!Module.isBuiltin(id) && !/^lockmesh(\/|$)/.test(id) && !isInPackage(parent.filename)) {
+        const file = createRequire(parent.filename).resolve(id);
+        if (!isInPackage(file)) return requireCopy(application, file, load);
+      }
+      // Only the first run loads a package, so its top level must not affect that run.
+      return runIn(undefined, load);
+    },
+  });
+  return patch(Module.prototype, 'require', guard);
+}
+
+function requireCopy({ modules }: Application, file: string, load: () => unknown): unknown {
+  const known = modules?.get(file);
+  // In a cycle, Node's cache has this process's unfinished module.
+  if (known !== undefined) return known === 'loading' ? load() : known.exports;
+  const { cache } = createRequire(file);
+  const shared = cache[file];
+  delete cache[file];
+  modules?.set(file, 'loading');
+  try {
+    return load();
+  } finally {
+    const copy = cache[file];
+    if (copy) modules?.set(file, copy);
+    else modules?.delete(file);
+    if (shared) cache[file] = shared;
+    else delete cache[file];
+  }
+}

@@ -1,0 +1,12 @@
+/** The type of a simulated version of one of Node's functions. */
+
+import type { Clock } from './run-context.ts';
+
+export interface StandInCall {
+  readonly clock: Clock;
+  /** Calls Node's own function, so that it validates the arguments. */
+  real(...args: unknown[]): unknown;
+}
+
+/** Takes the arguments of the function that it replaces. */
+export type StandIn = (call: StandInCall, ...args: never[]) => unknown;

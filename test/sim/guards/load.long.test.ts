@@ -1,0 +1,60 @@
+/** `load` with Node's own module loader, and the built package. */
+
+import { expect, test } from 'vitest';
+import { firstLock } from '../../support/first-lock.ts';
+import { Recipes } from '../../system/recipes/recipes.ts';
+
+/** Loads the first file on three nodes. @returns the output, and then the grants or the error */
+async function simulate(files) {
+  let output = '';
+  await Recipes.use([], async (recipes) => {
+    for (const [name, source] of Object.entries(files)) recipes.write(name, source);
+    recipes.write(
+      'main.mjs',
+      `import { runSim } from 'lockmesh/sim';
+      const url = new URL('${Object.keys(files)[0]}', import.meta.url);
+      await runSim({ twice: true }, async (sim) => {
+        for (const node of sim.nodes) node.run(({ load }) => load(url).then(() => load(url)));
+        await sim.sleep(9000);
+      }).then((it) => console.log(it.grants, 'grants'), (error) => console.log(error.message));`,
+    );
+    const { stderr, stdout } = await recipes.run(process.execPath, 'main.mjs');
+    output = stderr + stdout;
+  });
+  return output;
+}
+
+test("README's first program runs unchanged", async () => {
+  expect(await simulate({ 'lock.mjs': firstLock.program })).toMatch(/^(.*token.*\n){6}3 grants\n$/);
+});
+
+test('each process has its own CommonJS modules, even if it requires them late', async () => {
+  const files = {
+    'app.cjs': `const { setTimeout: sleep } = require('node:timers/promises');
+      const early = require('./peer.cjs');
+      sleep(100).then(async () => {
+        require('node:assert').equal(require('./peer.cjs'), early);
+        await (await early).withLock('x', () => sleep(1000));
+      });`,
+    'peer.cjs': "require('./app.cjs'); module.exports = require('lockmesh').createPeer();",
+  };
+  expect(await simulate(files)).toBe('3 grants\n');
+});
+
+test.each([
+  ["import './missing.mjs';", /Cannot find module/],
+  ["Promise.reject(new Error('a bug'));", /\(node a\): a bug/],
+  ["import { Server } from 'node:http'; new Server().listen(0, '127.0.0.1');", /inject.*app.mjs:1/],
+])('%s fails the run', async (source, reason) => {
+  const output = await simulate({ 'app.mjs': source });
+  expect(output).toMatch(/^Seed 1 failed/);
+  expect(output).toMatch(reason);
+});
+
+test('a dynamic import works or fails the run, depending on the Node version', async () => {
+  const output = await simulate({
+    'app.mjs': "setTimeout(() => import('./late.mjs'), 100);",
+    'late.mjs': "import { createPeer } from 'lockmesh'; (await createPeer()).withLock('x', Date);",
+  });
+  expect(output).toMatch(/^3 grants|use a static import/);
+});

@@ -1,0 +1,57 @@
+/** A failure report is about the user's code. */
+
+import nodeConsole from 'node:console';
+import { expect, test, vi } from 'vitest';
+import { formatTrace, readTrace, runSim, swarm, traceToHtml } from '../../../src/sim/index.ts';
+import { errorOf } from '../../support/waiting.ts';
+
+async function lateWrite(sim) {
+  void sim.node('a').run(async ({ sleep }) => {
+    await sim.request(() => sim.log('late write'), 'UPDATE prices');
+    for (;;) await sleep(50).then(() => sim.request(() => {}, 'SELECT 1'));
+  });
+  await sim.at('request made');
+  sim.node('a').pause(3_000);
+  await sim.sleep(20_000);
+  throw new Error('a price was overwritten');
+}
+
+test('an early log line is shown with its request and fault, before other events', async () => {
+  const { message } = await errorOf(runSim({}, lateWrite));
+  expect(message).toMatch(
+    /fault ended: .*\n.*a: UPDATE prices \(made 3 s earlier\)\n.*log: late write\n {2}…\n/,
+  );
+  expect(message).toMatch(/a: SELECT 1\nLast events:/);
+});
+
+test('the picture of a saved trace shows requests, and opens at the last fault', async () => {
+  let text = '';
+  await errorOf(runSim({ trace: (trace) => (text = formatTrace(trace)) }, lateWrite));
+  const [, json] = /id="data">(.*)<\/script>/.exec(traceToHtml(readTrace(text)));
+  const { events, faults, focus, kinds } = JSON.parse(json);
+  const request = events.find(({ kind }) => kinds[kind] === 'request');
+  expect(request).toMatchObject({ lane: 0, title: 'UPDATE prices (made 3 s earlier)' });
+  expect(faults).toMatchObject([{ to: focus }]);
+});
+
+test('shrinking keeps the original failure, even with a shared assertion helper', async () => {
+  const check = (isTrue) => {
+    if (!isTrue) throw new Error('failed');
+  };
+  const faults = swarm({ for: 1_000, kinds: ['crash'] });
+  const failure = await errorOf(
+    runSim({ faults }, async (sim) => {
+      await sim.sleep(2_000);
+      check(!sim.effects['processes killed']);
+      check(false);
+    }),
+  );
+  expect(failure.faults).toHaveLength(1);
+});
+
+test('a replay that passes prints a notice, and resolves', async () => {
+  const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+  const { token } = await errorOf(runSim({}, () => Promise.reject(new Error('a bug'))));
+  expect(await runSim({ replay: token }, () => {})).toMatchObject({ seeds: 1 });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('release has changed')]]);
+});
