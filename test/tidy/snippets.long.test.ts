@@ -6,6 +6,7 @@
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
@@ -104,10 +105,19 @@ test.each(blocksOf('page'))('$path:$line serves the dashboard', ({ code }) => {
 });
 
 test('the vitest example passes, and fails without its fencing check', async () => {
-  const code = inLanguage('js').find(({ path }) => path === 'docs/testing.md')?.code ?? '';
+  const code = inLanguage('js').find((it) => it.code.includes('// the fence'))?.code ?? '';
   const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
   const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
   expect((await runNode('prices.test.mjs', code, args)).stdout).toContain('1 passed');
   const careless = runNode('prices.test.mjs', code.replace(/.*\/\/ the fence\n/, ''), args);
   await expect(careless).rejects.toThrow('To reproduce: LOCKMESH_SIM_REPLAY=');
+});
+
+test('the test of an unchanged service passes in the billing example', async () => {
+  const { code } = inLanguage('js').find((it) => it.code.includes('mockGateway'));
+  const example = pathToFileURL(join(root, 'examples/billing/test/'));
+  const placed = code.replace(/'(?=\.\.?\/)/g, `'${example}`).replace('seeds: 10', 'seeds: 1');
+  const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
+  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
+  expect((await runNode('billing.test.mjs', placed, args)).stdout).toContain('1 passed');
 });
