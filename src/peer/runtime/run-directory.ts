@@ -3,8 +3,8 @@
  * thread together use at most two threads of the pool: one to flush, and one for everything else.
  */
 
-import { mkdir, readdir } from 'node:fs';
-import { open, rmdir, unlink } from 'node:fs/promises';
+import { fdatasync, mkdir, readdir } from 'node:fs';
+import { type FileHandle, open, rmdir, unlink } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { codeOf } from '../api/words.ts';
 import { DiskQueue } from './disk-queue.ts';
@@ -63,7 +63,7 @@ export class RunDirectory implements Directory {
     const flushing = lastFlush.then(async () => {
       // Windows flushes only a file that is open for writing.
       const file = await open(this.#pathOf(name), 'r+');
-      await file.datasync().finally(() => file.close());
+      await sync(file).finally(() => file.close());
     });
     lastFlush = flushing.catch(() => {});
     return flushing;
@@ -79,6 +79,18 @@ export class RunDirectory implements Directory {
 
   #pathOf(name: string): string {
     return `${this.path}${sep}${name}`;
+  }
+}
+
+async function sync(file: FileHandle): Promise<void> {
+  // Yarn's Plug'n'Play implements only the first call, and Node's permission model allows at most
+  // the second. If it denies both, the flush is left to the operating system.
+  for (const call of [() => called<void>((done) => fdatasync(file.fd, done)), () => file.sync()]) {
+    try {
+      return await call();
+    } catch (error) {
+      if (codeOf(error) !== 'ERR_ACCESS_DENIED') throw error;
+    }
   }
 }
 

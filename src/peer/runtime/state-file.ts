@@ -157,10 +157,20 @@ async function removeHalfWritten(path: string): Promise<void> {
   }
 }
 
+/**
+ * `O_SYNC` is allowed, but is no substitute. It does not cover the rename, so a power failure could
+ * bring back an older file, and overwriting the file in place is not atomic.
+ */
+const syncDenied =
+  "this Node version's permission model denies fsync, and no flag allows it. Without fsync, a " +
+  'power failure could lower fencing tokens. Run this voter without --permission, or use the ' +
+  '"discover" option, which needs no state file';
+
 async function sync(file: FileHandle): Promise<void> {
   try {
     await file.sync();
   } catch (error) {
+    if (codeOf(error) === 'ERR_ACCESS_DENIED') throw new Error(syncDenied, { cause: error });
     // Never retry after a disk error, because a second sync could succeed despite lost data.
     if (codeOf(error) !== undefined) throw error;
     // Yarn's Plug'n'Play does not implement `file.sync`. `fsync` is only the fallback, because

@@ -1,7 +1,7 @@
 /** Under Node's permission model, a peer needs only its own files, and names a missing flag. */
 
 import { execFile } from 'node:child_process';
-import { realpathSync } from 'node:fs';
+import { readdirSync, realpathSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { projectRoot } from '../../support/project-root.ts';
@@ -28,13 +28,37 @@ async function runRestricted(code: string, allowed?: string): Promise<string> {
   return (await run).stdout.trim();
 }
 
-test.each(['discover', 'stateFile', 'trace'])('%s works with the named flags', async (option) => {
+test.each(['discover', 'stateFile', 'trace'])('%s names what it lacks', async (option) => {
   const folder = temporaryFolder();
   const code = `lock({ ${option}: '${folder}/new' })`;
   const message = await runRestricted(code);
   expect(message).toMatch(/permission model.*--allow-fs-read and --allow-fs-write/);
   expect(message).not.toMatch('disk');
-  expect(await runRestricted(code, folder)).toBe('locks');
+  const result = await runRestricted(code, folder);
+  if (option === 'stateFile' && !(await allowsFsync())) {
+    expect(result).toMatch('denies fsync, and no flag allows it');
+    expect(readdirSync(folder)).toEqual([]);
+  } else expect(result).toBe('locks');
+});
+
+/** False on Node 26, on which .ci/run also runs this file. */
+async function allowsFsync() {
+  const folder = temporaryFolder();
+  const code = `(await fs.promises.open('${folder}/probe', 'w')).sync().then(() => 'allowed')`;
+  return (await runRestricted(code, folder)) === 'allowed';
+}
+
+test('saved runs are flushed without an error', async () => {
+  const folder = temporaryFolder();
+  const code = `{
+    const { RunDirectory } = await import('${root}/dist/src/peer/runtime/run-directory.js');
+    const runs = new RunDirectory('${folder}');
+    await runs.createDirectory('job');
+    await runs.append('job/1', 'saved');
+    await runs.flush('job/1');
+    return runs.read('job/1');
+  }`;
+  expect(await runRestricted(code, folder)).toBe('saved');
 });
 
 test('a peer creates its directory without read access to the parent directory', async () => {
