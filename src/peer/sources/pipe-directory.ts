@@ -34,6 +34,7 @@ import {
   startErrorOf,
 } from './directory-checks.ts';
 import { nextTurn } from './lookup-timing.ts';
+import { releaseDirectoryWarning } from './release-directory.ts';
 import { realPathOf } from './system-files.ts';
 
 /** libuv's UV_FS_O_EXLOCK. Node passes this flag through, but does not define it. */
@@ -46,6 +47,7 @@ export class PipeDirectory implements DiscoverySource, SocketFiles {
   /** False in a worker thread, whose file closes before the process exits. */
   readonly offersExitProof: boolean = isMainThread;
   readonly #path: string;
+  #warning: string | undefined;
   /** When each file was first seen unlocked. The file is kept a while as proof for other voters. */
   readonly #refusing = new Map<string, number>();
 
@@ -79,7 +81,8 @@ export class PipeDirectory implements DiscoverySource, SocketFiles {
       this.#checkLocal(this.#path);
       const files = readdirSync(this.#path, { withFileTypes: true });
       const names = files.filter((entry) => !entry.isDirectory()).map(({ name }) => name);
-      return { list: names.filter((name) => socketName.test(name) && !this.#refusing.has(name)) };
+      const list = names.filter((name) => socketName.test(name) && !this.#refusing.has(name));
+      return { list, warning: this.#warning };
     } catch (error) {
       throw directoryErrorOf(this.#path, error);
     }
@@ -98,6 +101,7 @@ export class PipeDirectory implements DiscoverySource, SocketFiles {
       this.#checkLocal(this.#path);
       makeDirectory(this.#path, this.#path);
       this.#checkLocal(realPathOf(this.#path));
+      this.#warning = releaseDirectoryWarning(this.#path);
       pipe = await open(pipeOf(name));
       const release = this.#hold(name);
       return {

@@ -48,6 +48,7 @@ import {
 import type { ExitProof } from './exit-proof.ts';
 import { nextTurn } from './lookup-timing.ts';
 import { privateDirectoryWarning } from './private-directory.ts';
+import { releaseDirectoryWarning } from './release-directory.ts';
 
 /** A socket file is created under a temporary name, and renamed once it accepts connections. */
 const temporaryName = /^[\da-f]{10}\.temp$/;
@@ -205,7 +206,7 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
       checkPath(this.#path, this.#name);
       await own.keep();
       this.#removeLeftOvers();
-      this.#warning = privateDirectoryWarning(this.#path);
+      this.#warning = privateDirectoryWarning(this.#path) ?? releaseDirectoryWarning(this.#path);
     } catch (error) {
       await own.close();
       throw startErrorOf(this.#path, error);

@@ -1,0 +1,30 @@
+/** A discovery directory that changes with each release causes a warning. */
+
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { releaseDirectoryWarning } from '../../../src/peer/sources/release-directory.ts';
+import { isWindows } from '../../support/systems.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+test.skipIf(isWindows).each([
+  ['releases/1', 'releases/1/tmp/locks', true],
+  ['releases/1', 'current/locks', true],
+  ['releases/1', 'releases/2/locks', true],
+  ['app-1.2', 'current/locks', true],
+  ['releases/1', 'shared/locks', false],
+  ['releases/1', 'releases/locks', false],
+  ['releases/1', 'current/linked/locks', false],
+  ['app-1.2', 'locks-2', false],
+  ['source', 'current/locks', false],
+])('if current points to %s, %s causes a warning: %s', (target, directory, warns) => {
+  const root = temporaryFolder();
+  for (const name of [target, 'releases/2', 'shared']) {
+    mkdirSync(join(root, name), { recursive: true });
+    writeFileSync(join(root, name, 'package.json'), '{}');
+  }
+  symlinkSync(target, join(root, 'current'));
+  symlinkSync(join(root, 'shared'), join(root, target, 'linked'));
+  mkdirSync(join(root, directory), { recursive: true });
+  expect(releaseDirectoryWarning(join(root, directory)) !== undefined).toBe(warns);
+});
