@@ -7,6 +7,7 @@
  */
 
 import { execSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 
@@ -123,6 +124,33 @@ const notice = {
 };
 
 /**
+ * Plugin that makes a peer reject a lazily loaded chunk from a different build. A deploy can
+ * replace the package before the peer has loaded all of it.
+ */
+function sameBuild() {
+  let id;
+  return {
+    name: 'same-build',
+    buildEnd() {
+      const sources = [...this.getModuleIds()].filter((path) => matchesPath(/^src\//, path));
+      const hash = createHash('sha256');
+      for (const path of sources.sort()) hash.update(readFileSync(path));
+      id = JSON.stringify(hash.digest('hex').slice(0, 16));
+    },
+    renderChunk(code, { fileName }) {
+      if (fileName.startsWith('lazy/')) return `${code}\nexports.buildId = ${id};\n`;
+      if (fileName !== 'parts/mesh.cjs') return null;
+      return `${code.replace(/require\("\.\.\/lazy\/[^"]+"\)/g, 'requireSameBuild($&)')}
+function requireSameBuild(chunk) {
+	if (chunk.buildId === ${id}) return chunk;
+	throw new Error("lockmesh was replaced by a different version. Restart this process");
+}
+`;
+    },
+  };
+}
+
+/**
  * Builds the dashboard's script and styles, as the constants in src/tools/page/document.ts. Because
  * they are strings, they still work if a user bundles the package again.
  */
@@ -189,7 +217,7 @@ await build([
   {
     ...common,
     input: { ...entries, cli: 'src/tools/cli/main.ts' },
-    plugins: [notice],
+    plugins: [notice, sameBuild()],
     // Otherwise, code that the dashboard shares with the CLI moves into cli.cjs, which runs the CLI
     // when it is loaded.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },

@@ -7,12 +7,30 @@ import type { ObserverService } from './connections/observer-gate.ts';
 import type { Log } from './events/log.ts';
 import { optionsOf, refuse } from './options/checks.ts';
 import { isPlaceholder } from './options/placeholder.ts';
-import { peerParts } from './peer-parts.ts';
+import { type PeerParts, peerParts } from './peer-parts.ts';
+import { untilLoaded } from './runtime/until-loaded.ts';
+
+type ServiceModule = { serviceOf(parts: PeerParts): ObserverService };
+type PageModule = { peerPage(peer: Peer, access: PageAccess): RequestListener };
+
+interface PageAccess {
+  readonly password: string | undefined;
+  readonly secrets: readonly string[];
+  readonly trustLoopback: boolean | undefined;
+}
+
+export const importService: () => Promise<ServiceModule> = untilLoaded(
+  () => import('../tools/observer/service.ts'),
+);
+
+export const importPage: () => Promise<PageModule> = untilLoaded(
+  () => import('../tools/page/peer-page.ts'),
+);
 
 /** Loads the service that responds to observers, such as the CLI. */
 export async function loadService(peer: Peer, log: Log): Promise<ObserverService | undefined> {
   try {
-    const { serviceOf } = await import('../tools/observer/service.ts');
+    const { serviceOf } = await importService();
     const parts = peerParts.get(peer);
     return parts && serviceOf(parts);
   } catch (err) {
@@ -54,14 +72,13 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
         'in with. Set the "password" option',
     );
   }
-  let loading: Promise<RequestListener> | undefined;
+  const load = untilLoaded(async () =>
+    (await importPage()).peerPage(peer, { password, secrets, trustLoopback }),
+  );
   return (request, response) => {
     if ('hijack' in response) response.hijack();
     const raw = 'hijack' in response ? response.raw : response;
-    loading ??= import('../tools/page/peer-page.ts').then((page) =>
-      page.peerPage(peer, { password, secrets, trustLoopback }),
-    );
-    loading
+    load()
       .then((listener) => listener('rawHeaders' in request ? request : request.raw, raw))
       .catch((error) => raw.destroy(error));
   };

@@ -47,7 +47,7 @@ export class ObserverGate {
       onMessage: (bytes) => this.receive(connection, bytes),
       onClose: () => {
         this.#connections.delete(connection);
-        this.#forward((service) => service.onClose(connection));
+        if (this.#service) this.#forward((service) => service.onClose(connection));
       },
     });
   }
@@ -63,6 +63,11 @@ export class ObserverGate {
 
   #forward(call: (service: ObserverService) => void): void {
     this.#service ??= this.#load();
-    void this.#service.then((service) => (service ? call(service) : this.disconnect()));
+    void this.#service.then((service) => {
+      if (service) return call(service);
+      // Load it again for the next observer, because a deploy may restore the files.
+      this.#service = undefined;
+      this.disconnect();
+    });
   }
 }

@@ -40,14 +40,14 @@ const defaultLogger: Logger = {
 };
 
 /**
- * Created on the first warning or error, because loading pino takes as long as loading the rest of
- * lockmesh.
+ * Created on the first warning or error, or by preload.ts, because loading pino takes as long as
+ * loading the rest of lockmesh.
  */
 let sharedPino: Logger | undefined;
 
 function writeToStderr(level: 'warn' | 'error', fields: object, message: string): void {
   try {
-    sharedPino ??= createPino();
+    loadDefaultLogger();
   } catch {
     // A deployment may have removed pino's files, or the process may be out of file descriptors.
     const own = { time: wallNow(), pid: process.pid, name: 'lockmesh' };
@@ -56,7 +56,7 @@ function writeToStderr(level: 'warn' | 'error', fields: object, message: string)
     write(`${json}\n`);
     return;
   }
-  sharedPino[level](fields, message);
+  sharedPino?.[level](fields, message);
 }
 
 /**
@@ -74,9 +74,8 @@ function loadPino(): typeof Pino {
 declare const jest: unknown;
 const preloaded = typeof jest === 'undefined' ? undefined : loadPino();
 
-function createPino(): Logger {
-  const pino = preloaded ?? loadPino();
-  return pino({ name: 'lockmesh' }, { write });
+export function loadDefaultLogger(): void {
+  sharedPino ??= (preloaded ?? loadPino())({ name: 'lockmesh' }, { write });
 }
 
 /**

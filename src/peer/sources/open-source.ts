@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import type { TlsOptions } from '../api/options.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
+import { untilLoaded } from '../runtime/until-loaded.ts';
 import { checkTls } from '../sockets/secure-options.ts';
 import {
   WebSocketTransport,
@@ -17,6 +18,8 @@ import { OwnAddresses } from './own-addresses.ts';
 import { PipeDirectory } from './pipe-directory.ts';
 import { findServiceAccount } from './service-account.ts';
 import { SocketDirectory } from './socket-directory.ts';
+
+const importKubernetes = untilLoaded(() => import('./kubernetes.ts'));
 
 export interface OpenSource {
   readonly discovery: DiscoverySource;
@@ -76,7 +79,7 @@ function openList(
     namespace: account.namespace,
     async list(hasQuorum, signal) {
       // Without `nextTurn`, a missing token would fail the lookup in the same event loop turn.
-      const [{ listPods }] = await Promise.all([import('./kubernetes.ts'), nextTurn()]);
+      const [{ listPods }] = await Promise.all([importKubernetes(), nextTurn()]);
       return listPods({ ...source, account, signal }, own, hasQuorum);
     },
   };

@@ -102,11 +102,16 @@ function parseOptionsOf(
   return { ...syntax, fixedTimeRule: isEveryHour ? 'single-value' : 'no-wildcard' };
 }
 
+let loadedCroner: typeof Croner | undefined;
+
 /**
  * Loads croner synchronously, because `schedule` validates its expression before it returns. The
  * plain `require` call is there because bundlers follow only that form.
  */
-function loadCroner(): typeof Croner {
-  if (typeof require === 'function') return require('croner');
-  return createRequire(import.meta.url)('croner');
+export function loadCroner(): typeof Croner {
+  const croner: typeof Croner =
+    loadedCroner ??
+    (typeof require === 'function' ? require('croner') : createRequire(import.meta.url)('croner'));
+  loadedCroner = croner;
+  return croner;
 }

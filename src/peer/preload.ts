@@ -1,0 +1,36 @@
+/**
+ * Loads the rest of a peer's code shortly after it starts, because a deploy may replace or delete
+ * the files later. A short script exits first, and so does not pay for code that it never uses.
+ */
+
+import { loadDefaultLogger } from './events/log.ts';
+import { loadCroner } from './jobs/schedules/timetable.ts';
+import { importPage, importService } from './lazy-tools.ts';
+import type { PeerParts } from './peer-parts.ts';
+import { nodeTimers } from './runtime/node-timers.ts';
+
+const delayMs = 2_000;
+
+/** Maximum interval between attempts, while a deploy has removed the files. */
+const retryMsMax = 60_000;
+
+/** Defined only under Jest, which fails a run if a module loads after the last test. */
+declare const jest: unknown;
+
+export function preloadSoon({ life, options: { logger } }: PeerParts): void {
+  if (typeof jest !== 'undefined') return;
+  const loaders: (() => unknown)[] = [importService, importPage, loadCroner];
+  if (logger === null) loaders.push(loadDefaultLogger);
+  const loadAfter = (ms: number, load: () => unknown): void => {
+    const attempt = async (): Promise<void> => {
+      try {
+        if (life.state !== 'closed') await load();
+      } catch {
+        // A call that needs this code reports the error.
+        loadAfter(Math.min(2 * ms, retryMsMax), load);
+      }
+    };
+    nodeTimers.setTimeout(attempt, ms).unref();
+  };
+  for (const load of loaders) loadAfter(delayMs, load);
+}
