@@ -52,8 +52,10 @@ const simulatorFiles = /^src\/sim\/(?!(adapter-core|index)\.)/;
 
 const common = {
   platform: 'node',
+  makeAbsoluteExternalsRelative: false,
   checks: { pluginTimings: false },
   external: [
+    './ws-copy.cjs',
     '@prometheus-io/client',
     'commander',
     'croner',
@@ -114,7 +116,7 @@ const adapterCore = {
 const notice = {
   name: 'notice',
   generateBundle() {
-    const parts = ['msgpackr', 'preact'].map((name) => {
+    const parts = ['msgpackr', 'preact', 'ws'].map((name) => {
       const { version } = JSON.parse(readFileSync(`node_modules/${name}/package.json`, 'utf8'));
       return `${name} ${version}\n\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}`;
     });
@@ -214,6 +216,16 @@ const commonjs = { dir, entryFileNames: '[name].cjs', chunkFileNames: chunkFileN
 
 await writeTracePage();
 await build([
+  // Only Bun bundles load this copy (see ws-library.ts). It omits the optional native add-ons.
+  {
+    input: 'node_modules/ws/index.js',
+    platform: 'node',
+    external: ['bufferutil', 'utf-8-validate'],
+    transform: {
+      define: { 'process.env.WS_NO_BUFFER_UTIL': '1', 'process.env.WS_NO_UTF_8_VALIDATE': '1' },
+    },
+    output: { file: `${dir}/parts/ws-copy.cjs`, format: 'cjs', comments: false },
+  },
   {
     ...common,
     input: { ...entries, cli: 'src/tools/cli/main.ts' },

@@ -29,6 +29,8 @@ await build({
   platform: 'node',
   // Packages are not inlined. That includes `lockmesh`, which resolves to `dist/package`.
   external: (id, importer, isResolved) => {
+    // This file exists only in the package.
+    if (id === './ws-copy.cjs') return true;
     return importer !== undefined && !isResolved && !/^(\.|@oxc-project\/)/.test(id);
   },
   treeshake: false,

@@ -4,10 +4,12 @@
  * the oldest and newest ws versions.
  */
 
+import { accessSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { ServerOptions, WebSocket } from 'ws';
 import * as imported from 'ws';
 import { isOldBun } from '../runtime/other-runtimes.ts';
@@ -39,13 +41,20 @@ interface Receiver {
 
 /**
  * Loads the real ws package. The name `ws` resolves to a browser stub in Jest with a DOM, and to a
- * built-in module in Bun, but both can load the package by its path.
+ * built-in module in Bun, but both can load the package by its path. A Bun bundle has no such
+ * path, and cannot include ws under any name, so it uses a copy that scripts/bundle.js builds.
  */
 function load(): Library {
   const named = imported as unknown as Library;
   if (typeof named.Sender?.frame === 'function') return named;
-  const requireHere = createRequire(import.meta.url);
-  return requireHere(join(requireHere.resolve('ws/package.json'), '../index.js'));
+  try {
+    // Check the location first. Bun would download a package that it cannot resolve.
+    accessSync(fileURLToPath(import.meta.url));
+    const requireHere = createRequire(import.meta.url);
+    return requireHere(join(requireHere.resolve('ws/package.json'), '../index.js'));
+  } catch {
+    return require('./ws-copy.cjs');
+  }
 }
 
 const ws = load();

@@ -54,6 +54,11 @@ const newTools = {
 const bun = { name: 'bun', packages: ['bun@1.5.0'] };
 const next = { name: 'next', packages: ['next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'] };
 
+function buildWithBun(flag: string): string {
+  return `cp -r . "$RUN_FOLDER/copy" && cd "$RUN_FOLDER/copy" && \
+    bun build ${flag} main.mjs --outfile ../main && rm -r "$RUN_FOLDER/copy"`;
+}
+
 /** Nothing listens there. */
 const proxy = 'http://127.0.0.1:3128';
 const refused = /A request gets .*ECONNREFUSED 127.0.0.1:3128/;
@@ -75,6 +80,17 @@ export const hosts: Readonly<Record<string, Host>> = {
   'the newest ws': { project: plain, start: twice('node main.mjs') },
   'the oldest ws': { project: oldWs, start: twice('node main.mjs') },
   Bun: { project: bun, start: twice('bun --no-install main.mjs') },
+  // Each is built in a copy of the project, which is deleted before the start.
+  'a Bun executable': {
+    project: bun,
+    build: buildWithBun('--compile'),
+    start: twice('"$RUN_FOLDER/main"'),
+  },
+  'a Bun bundle': {
+    project: bun,
+    build: buildWithBun('--target=bun'),
+    start: twice('bun --no-install "$RUN_FOLDER/main"'),
+  },
   Deno: { project: plain, start: twice('deno run --allow-all main.mjs') },
   pnpm: { project: { name: 'pnpm', packages: [], client: 'pnpm' }, start: twice('node main.mjs') },
   "Yarn's Plug'n'Play": {
