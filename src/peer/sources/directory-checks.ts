@@ -108,8 +108,9 @@ export function makeDirectory(path: string, discoveryDirectory: string): void {
 
 const ownerFix =
   'The directory may have been created by a peer running as a different user (for example, under ' +
-  'sudo). After that peer exits, chown or delete the directory. Alternatively, choose a ' +
-  "different directory. Run all instances and CLI commands as the service's user.";
+  'sudo). After that peer exits, run chown -R on the directory. Alternatively, delete it or ' +
+  'choose a different directory, which loses the saved job history. Run all instances and CLI ' +
+  "commands as the service's user.";
 
 /** Returns whether the directory has the sticky bit, or contains other programs' files. */
 function isShared(directory: string, mode: number): boolean {
@@ -149,8 +150,8 @@ function faultOf(directory: string): string | null {
   if (system === undefined) return null;
   return (
     `is on a network file system (${system}), but socket files only work within a single host. ` +
-    'Choose a local directory, for example under /dev/shm. To run across hosts, set the ' +
-    '"discover" option to a DNS name.'
+    'Choose a local directory that survives a reboot, for example under /var/lib. To run across ' +
+    'hosts, set the "discover" option to a DNS name.'
   );
 }
 
@@ -175,7 +176,10 @@ function explain(code: unknown, message: string): string {
     case 'ENOENT':
       return 'does not exist. Check the path, and make sure that an instance is running.';
     case 'EROFS':
-      return 'is on a read-only file system. Choose a writable directory, or mount a tmpfs there.';
+      return (
+        'is on a read-only file system. Choose a writable directory that survives a reboot, or ' +
+        'mount a persistent volume there.'
+      );
     case 'EACCES':
     case 'EPERM':
       // Windows has no numeric user IDs.
@@ -189,7 +193,7 @@ function explain(code: unknown, message: string): string {
         `is not accessible to user ${process.geteuid?.()} (${message}). To fix this, run as the ` +
         "directory's owner, create the directory for this user, or choose a different " +
         'directory. If a parent directory was created by a peer running under sudo, change its ' +
-        'owner with chown.'
+        'owner with chown -R.'
       );
     default:
       return `cannot be used (${message}). Check the disk, or choose a different directory.`;

@@ -220,7 +220,7 @@ describe('createPeer rejects', () => {
       folder,
       /is owned by user 65534, but this process runs as user 0\. The directory .* Run all/,
     );
-    await expectRefusal(folder, /under sudo.*chown/);
+    await expectRefusal(folder, /under sudo.*chown -R/);
     writeFileSync(join(folder, 'of another program'), '');
     await expectRefusal(folder, /user 0\. Use a dedicated directory[^.]*\.$/);
   });
