@@ -9,7 +9,7 @@ export interface SimulatorHooks {
   /** Returns the calling simulated process's peer, or `undefined` outside a simulation. */
   createPeer(): Peer | undefined;
   isInProcess(): boolean;
-  /** Fails the run if the caller is a simulated process. */
+  /** Fails the run if the caller is part of a simulation. */
   onRealPeerUsed(): void;
 }
 

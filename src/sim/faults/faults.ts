@@ -116,6 +116,8 @@ export class Faults {
   exit(host: Host, how: string): void {
     const { world } = this.#setup;
     world.kernel.noteMicrotasks();
+    if (host.process.application.exitCode !== 0)
+      world.effects.count('processes exited with an error');
     world.onFault(() => ({ what: `${host.name} ${how}`, hosts: [host], lasts: false }));
     host.kill({ network: 'reset', disk: 'last write kept' });
     this.#setup.onDeath(host);

@@ -5,10 +5,12 @@
 
 import { createHook, type HookCallbacks } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { Socket } from 'node:net';
 import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simulator-hooks.ts';
 import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
+import { guardWith, type Patch, patchOwn } from './patch.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 import { currentApplication, currentRun } from './run-context.ts';
 
@@ -32,6 +34,15 @@ const dynamicImport: RefusedCall = {
 const timerFrame =
   /node:(timers|internal\/(abort_controller|async_hooks|timers|util))|<anonymous>\)/;
 
+const poolTasks = new Set([
+  'FSREQCALLBACK',
+  'FSREQPROMISE',
+  'GETADDRINFOREQWRAP',
+  'PBKDF2REQUEST',
+  'SCRYPTREQUEST',
+  'ZLIB',
+]);
+
 /** Test runners set real timers when a program logs or asserts. */
 const runnerPath = /node_modules[\\/]@?(vite|jest)/;
 
@@ -48,10 +59,33 @@ export function detectEscapes(): () => void {
   };
 }
 
-/** Fails the run if one process uses the peer that `createPeer` gave to a different process. */
+/**
+ * Fails the run if a service's peer is used outside its process. No pause or crash would affect
+ * that code, so the run would pass without testing it.
+ */
 export function requireOwnPeer(owner: Application): void {
-  if (!owner.hasCreatedPeer || (currentApplication() ?? owner) === owner) return;
-  reportEscape({ label: "a different process's peer", instead: peerAdvice });
+  if (!owner.hasCreatedPeer || currentApplication() === owner) return;
+  const instead = currentApplication() ? peerAdvice : 'make this call inside node.run()';
+  reportEscape({ label: "a different process's peer", instead });
+}
+
+/** Guards writes to a connection from before the run. Standard streams have an `fd`. */
+export function patchSocketWrites(): Patch {
+  const guard = guardWith(Socket.prototype.write, {
+    apply: (target, socket, args) => {
+      if (isInService() && socket.fd === undefined) {
+        throw reportEscape({ label: 'net.Socket#write', instead: mockAdvice });
+      }
+      return Reflect.apply(target, socket, args);
+    },
+  });
+  return patchOwn(Socket.prototype, 'write', guard);
+}
+
+/** Returns whether the caller is a simulated process, or one of its requests. */
+function isInService(): boolean {
+  const clock = currentRun()?.clock;
+  return clock !== undefined && !clock.isScenario;
 }
 
 const hooks: SimulatorHooks = {
@@ -65,7 +99,7 @@ const hooks: SimulatorHooks = {
   },
   isInProcess: () => currentApplication() !== undefined,
   onRealPeerUsed() {
-    if (currentApplication()) reportEscape({ label: 'a real peer', instead: peerAdvice });
+    if (currentRun()) reportEscape({ label: 'a real peer', instead: peerAdvice });
   },
 };
 
@@ -76,9 +110,8 @@ function onFetch(): void {
 
 function onResource(_id: number, type: string): void {
   const isTimer = type === 'Timeout' || type === 'Immediate';
-  if (!isTimer && type !== 'MESSAGEPORT' && !type.startsWith('FSREQ')) return;
-  const clock = currentRun()?.clock;
-  if (clock === undefined || clock.isScenario) return;
+  if (!isTimer && type !== 'MESSAGEPORT' && !poolTasks.has(type)) return;
+  if (!isInService()) return;
   const stack = stackOf(onResource);
   if (isTimer) {
     const caller = stack
@@ -89,7 +122,12 @@ function onResource(_id: number, type: string): void {
     if (firstLocation(caller, (path) => isInLibrary(path) || runnerPath.test(path)))
       reportEscape(savedTimer);
   } else if (type !== 'MESSAGEPORT') {
-    reportEscape({ label: 'an asynchronous file function', instead: realWorkAdvice });
+    // The synchronous functions create the same resources.
+    const isSynchronous = /\b(\w+Sync|syncBufferWrapper)\b.*\(node:(zlib|internal\/crypto)/.test(
+      stack,
+    );
+    if (!isSynchronous)
+      reportEscape({ label: 'a function that uses the thread pool', instead: realWorkAdvice });
   } else if (stack.includes('node:internal/modules/esm/hooks')) reportEscape(dynamicImport);
 }
 

@@ -97,7 +97,7 @@ function randomness(): readonly GuardedName[] {
 function network(): readonly GuardedName[] {
   const instead = mockAdvice;
   const serverAdvice =
-    'start your service without listening, and call its routes directly, as with inject()';
+    'start your service without listening, and call its handlers or Fastify inject()';
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),

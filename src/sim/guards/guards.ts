@@ -11,7 +11,7 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
-import { detectEscapes } from './escapes.ts';
+import { detectEscapes, patchSocketWrites } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
 import { patchRequire } from './module-copies.ts';
 import {
@@ -93,7 +93,7 @@ function patchAll(): readonly Patch[] {
       if (isCallable(owner[name])) made.push(patch(owner, name, clearing(owner[name])));
     }
   }
-  made.push(...patchProcess(), patchRequire());
+  made.push(...patchProcess(), patchRequire(), patchSocketWrites());
   stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();

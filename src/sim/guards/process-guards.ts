@@ -65,6 +65,7 @@ function inProcess(method: string, handle: Handler): Patch[] {
 }
 
 function exit(application: Application, code: number): never {
+  application.exitCode = code;
   const listeners = application.events.listeners('exit');
   // A listener may call `process.exit()` again.
   application.events.removeAllListeners('exit');

@@ -117,7 +117,14 @@ export async function runSeeds(
           'changed, the token may now describe a different run. Run all seeds to confirm a fix.',
       );
     }
-    return seeds.report(replay === null);
+    const report = seeds.report(replay === null);
+    if (report.effects['processes exited with an error']) {
+      nodeConsole.warn(
+        'The simulation passed, but a simulated process exited with a non-zero code. Check that ' +
+          'your service did not catch an error and call process.exit().',
+      );
+    }
+    return report;
   } finally {
     uninstall();
   }

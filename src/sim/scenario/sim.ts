@@ -14,6 +14,7 @@ import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';
 import { SimNode, type SimNodeName } from './sim-node.ts';
 import { beginPartition, type SimPartition, type SimPartitionOptions } from './sim-partition.ts';
+import { isAssertion } from './sim-program.ts';
 import { SimRandom } from './sim-random.ts';
 import { SimSteps } from './sim-steps.ts';
 import { type SimPassing, type SimUntilOptions, waitAt, waitUntil } from './sim-waiting.ts';
@@ -370,7 +371,7 @@ export class Sim {
   /**
    * Makes a request from whichever simulated process calls it, like `request` in
    * {@link SimProcess}. Use it in a mock of `fetch` or of a database client that all nodes share.
-   * Outside a process, it just calls `act`.
+   * Outside a process, it just calls `act`. A failed assertion in `act` fails the run.
    *
    * @param label describes the request in reports and traces. The default is the source of `act`
    * @example
@@ -389,7 +390,16 @@ export class Sim {
       const instead = 'create your mocks inside the scenario, and run such tests one at a time';
       throw reportEscape({ label: 'sim.request of a different run', instead });
     }
-    return await callOutside(this.#runState, caller, { act, label });
+    const checked = async (): Promise<Result> => {
+      try {
+        return await act();
+      } catch (error) {
+        // The service would handle a mock's failed assertion like any other database error.
+        if (isAssertion(error)) this.#runState.fail(`node ${caller.name}`, error);
+        throw error;
+      }
+    };
+    return await callOutside(this.#runState, caller, { act: checked, label: label ?? String(act) });
   }
 
   /**

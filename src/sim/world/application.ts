@@ -14,6 +14,7 @@ export class Application {
   /** Number of referenced timers and pending requests, which keep a real process alive. */
   activeCount = 0;
   hasExited = false;
+  exitCode = 0;
   /** Ends the simulated process. */
   onExit: (how: string) => void = () => {};
   /** The start of the process, on its monotonic clock. */

@@ -3,7 +3,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
 import fs from 'node:fs/promises';
+import { Socket } from 'node:net';
 import timers from 'node:timers/promises';
+import zlib from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/index.ts';
 import { runSim, swarm } from '../../../src/sim/index.ts';
@@ -118,6 +120,13 @@ test('createPeer returns the peer of the process, and a nightly job can be reach
   await expect(inProcess(() => {}, { startTime: '03:00' })).rejects.toThrow('must be a Date');
 });
 
+test('synchronous compression and hashing are allowed', () =>
+  inProcess(() => {
+    expect(zlib.gunzipSync(zlib.gzipSync(crypto.scryptSync('a', 'b', 8, { N: 2 })))).toHaveLength(
+      8,
+    );
+  }));
+
 describe('a run fails', () => {
   const bug = () => {
     throw new Error('a bug');
@@ -128,6 +137,9 @@ describe('a run fails', () => {
     ['saved before the run', () => saved.setImmediate(() => {})],
     ['saved before the run', (sim) => sim.request(() => saved.sleep(1))],
     ['sim.real()', () => saved.readFile('package.json')],
+    ['sim.real()', () => zlib.createGzip()],
+    ['mock the client', () => new Socket().write('PING')],
+    ['a bug', (sim) => sim.request(() => expect.fail('a bug')).catch(() => {})],
     ['a bug', () => setTimeout(bug, 5)],
     ['a bug', () => timers.setTimeout(5).then(bug)],
   ])('with its seed and "%s" after unawaited call %#', async (text, call) => {
@@ -139,6 +151,13 @@ describe('a run fails', () => {
     const peer = await createPeer({ logger: false, mesh: 'real' });
     onTestFinished(() => peer.close());
     await expect(inProcess(() => peer.withLock('x', () => {}))).rejects.toThrow('a real peer');
+  });
+
+  test('if the scenario calls a service outside its process', async () => {
+    const run = runSim({}, async (sim) => {
+      await (await sim.node('a').run(() => createPeer())).acquire('x');
+    });
+    await expect(run).rejects.toThrow('inside node.run()');
   });
 
   test('if processes share the peer that one of them created', async () => {

@@ -55,3 +55,12 @@ test('a replay that passes prints a notice, and resolves', async () => {
   expect(await runSim({ replay: token }, () => {})).toMatchObject({ seeds: 1 });
   expect(warn.mock.calls).toEqual([[expect.stringContaining('release has changed')]]);
 });
+
+test.each([0, 1])('an exit with code %d prints as many notices', async (code) => {
+  const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+  await runSim({}, async (sim) => {
+    void sim.node('a').run(() => process.exit(code));
+    await sim.sleep(1);
+  });
+  expect(warn).toHaveBeenCalledTimes(code);
+});

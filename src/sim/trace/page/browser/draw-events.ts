@@ -140,8 +140,10 @@ export function drawEvents(context: Context): void {
     else context.arc(x, y, size, 0, 2 * Math.PI);
     context.fill();
     if (!majorKinds.has(kind) || view.scale < 3) continue;
-    const previousEnd = ends.get(event.lane) ?? Number.NEGATIVE_INFINITY;
-    ends.set(event.lane, drawTitle(context, { event, kind, x, y, previousEnd }));
+    // Requests are labeled below their lane, so that protocol events do not crowd them out.
+    const titleY = kind === 'request' ? y + 32 : y;
+    const previousEnd = ends.get(titleY) ?? Number.NEGATIVE_INFINITY;
+    ends.set(titleY, drawTitle(context, { event, kind, x, y: titleY, previousEnd }));
   }
   if (view.selected >= 0 && eventAt(view.selected).lane >= 0)
     drawSelectionRing(context, view.selected);
