@@ -23,6 +23,8 @@ export class OpenFiles {
 
   /** Always opens the path anew, because a different process may have replaced the file. */
   async read(path: string): Promise<string> {
+    // Windows may keep a deleted file in its directory for as long as it is open.
+    if (process.platform === 'win32') return readWhole(path);
     if (this.#open.has(path) || this.#open.size === openMax) await this.closeOne(path);
     this.#buffer ??= Buffer.allocUnsafe(bytesMax);
     const buffer = this.#buffer;
@@ -35,7 +37,7 @@ export class OpenFiles {
     } catch {
       // The disk may be read-only. Any other error repeats below.
     }
-    return called<string>((done) => fs.readFile(path, 'utf8', done));
+    return readWhole(path);
   }
 
   append(path: string, text: string): Promise<void> {
@@ -59,6 +61,10 @@ export class OpenFiles {
     this.#open.delete(path);
     return new Promise((resolve) => (file === undefined ? resolve(null) : fs.close(file, resolve)));
   }
+}
+
+function readWhole(path: string): Promise<string> {
+  return called<string>((done) => fs.readFile(path, 'utf8', done));
 }
 
 /** Calls Node's callback API, which takes less CPU time than its promise API. */

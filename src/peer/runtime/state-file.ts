@@ -17,7 +17,7 @@ import {
   rename,
   rm,
 } from 'node:fs/promises';
-import { basename, dirname, isAbsolute, join, sep } from 'node:path';
+import { basename, dirname, isAbsolute, join, sep, toNamespacedPath } from 'node:path';
 import { promisify } from 'node:util';
 import { codeOf, messageOf } from '../api/words.ts';
 import { nodeTimers } from './node-timers.ts';
@@ -193,7 +193,9 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
 async function makeDirectory(path: string): Promise<void> {
   const first = await mkdir(path, { recursive: true });
   if (first === undefined) return;
-  for (let made = path; made.length >= first.length; made = dirname(made)) {
+  // On Windows, some Node versions return the path with a `\\?\` prefix.
+  const { length } = toNamespacedPath(first);
+  for (let made = path; toNamespacedPath(made).length >= length; made = dirname(made)) {
     await syncDirectory(dirname(made));
   }
 }

@@ -19,14 +19,14 @@ test('files of any size are read whole and appended to, and at most 64 stay open
     writeFileSync(join(directory, `${index}`), text);
     expect(await files.read(join(directory, `${index}`))).toBe(text);
   }
-  expect(files.size).toBe(64);
+  expect(files.size).toBe(isWindows ? 0 : 64);
   for (const [index, text] of texts.entries()) {
     await files.append(join(directory, `${index}`), '!');
     expect(readFileSync(join(directory, `${index}`), 'utf8')).toBe(`${text}!`);
   }
 });
 
-test.skipIf(isWindows)('a save reaches a new file with the name of a deleted one', async () => {
+test('a save reaches a new file with the name of a deleted one', async () => {
   const runs = new RunDirectory(temporaryFolder());
   for (const text of ['old', 'new']) {
     await runs.createDirectory('job');

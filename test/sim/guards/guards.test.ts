@@ -28,7 +28,7 @@ describe('RealWorldError', () => {
     const error = refusal(() => Math.random());
     expect(error.code).toBe('ERR_SIM_REAL_WORLD');
     expect(error.name).toBe('RealWorldError');
-    expect(error.callSite).toMatch(new RegExp(`^test/sim/guards/guards\\.test\\.ts:${line}:\\d+$`));
+    expect(error.callSite).toMatch(new RegExp(`^test.sim.guards.guards\\.test\\.ts:${line}:\\d+$`));
     expect(error.message).toBe(
       'Cannot call Math.random in a simulation: use crypto.randomBytes(), or make this call ' +
         `before the simulation starts (called at ${error.callSite})`,

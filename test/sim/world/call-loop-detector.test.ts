@@ -20,7 +20,7 @@ describe('CallLoopDetector.note()', () => {
     expect(detector.note({ name: 'a', isRefused }, 7)).toBeInstanceOf(Promise);
     expect(told).toHaveLength(1);
     expect(told[0]).toMatch(
-      new RegExp(`^a ${most} test/sim/world/call-loop-detector\\.test\\.ts:\\d+:\\d+$`),
+      new RegExp(`^a ${most} test.sim.world.call-loop-detector\\.test\\.ts:\\d+:\\d+$`),
     );
   });
 
