@@ -1,4 +1,5 @@
-# Runs the README's test command. The full checks are in .ci/run, which needs root on Debian.
+# Runs the README's test command, and on Linux also the lint, type and documentation checks.
+# The full checks are in .ci/run, which needs root on Debian.
 name: Test
 
 on:
@@ -27,3 +28,6 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm test
+        if: runner.os != 'Linux'
+      - run: npm run check # includes npm test
+        if: runner.os == 'Linux'

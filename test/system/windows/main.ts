@@ -10,6 +10,7 @@ import { withBuild } from '../../search/mutation/real-processes.ts';
 import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { cases } from './cases.ts';
 import { secondMesh } from './ends.ts';
+import { runQuickTests } from './quick-tests.ts';
 import { openWindowsNode } from './windows-node.ts';
 
 const player = 'dist/test/system/windows/play.js';
@@ -24,6 +25,7 @@ for (const mutant of mutants.filter(({ check }) => check.startsWith(onWindows)))
       assert.throws(() => node(player, name, build), new RegExp(secondMesh));
     });
 }
+all['the quick tests pass'] = runQuickTests;
 const flags = readFlags();
 const node = flags.list ? () => '' : openWindowsNode();
 await runCases(all, flags);

@@ -5,9 +5,14 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
 
+interface RunOptions {
+  readonly cwd?: string;
+  readonly timeout?: number;
+}
+
 /** The function returns the output of Node, or throws it if Node fails. */
-export function openWindowsNode(): (...args: string[]) => string {
-  if (process.platform === 'win32') return (...args) => run(process.execPath, args);
+export function openWindowsNode(options: RunOptions = {}): (...args: string[]) => string {
+  if (process.platform === 'win32') return (...args) => run(process.execPath, args, options);
   const node = resolve(process.env.NODE_EXE ?? 'node.exe');
   if (!existsSync(node)) {
     console.error(`${node} is missing. Install Wine and Node as .ci/run does, and set NODE_EXE.`);
@@ -22,18 +27,18 @@ export function openWindowsNode(): (...args: string[]) => string {
   });
   // Node refuses Windows 7, which is the default of Wine 8.
   run('wine', ['winecfg', '-v', 'win10']);
-  return (...args) => run('wine', [node, ...args]);
+  return (...args) => run('wine', [node, ...args], options);
 }
 
-function run(program: string, args: readonly string[]): string {
-  const cwd = projectRoot();
+function run(program: string, args: readonly string[], options: RunOptions = {}): string {
+  const { cwd = projectRoot(), timeout = 180_000 } = options;
   // Under Wine, Node can write to a file of Linux, but not to its pipes.
   const path = join(cwd, `dist/windows-${process.pid}.log`);
   const file = openSync(path, 'a');
   const { error, status } = spawnSync(program, args, {
     cwd,
     stdio: ['ignore', file, file],
-    timeout: 180_000,
+    timeout,
   });
   closeSync(file);
   const output = readFileSync(path, 'utf8');
