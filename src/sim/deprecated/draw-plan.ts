@@ -12,8 +12,9 @@ import {
   uniform,
 } from '../faults/strategies.ts';
 import { drawFaultSteps, swarm } from '../faults/swarm.ts';
+import { hostsMax } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
-import { actFields, hostsMax, isWhole, votersMax } from './parse-plan.ts';
+import { actFields, isWhole, votersMax } from './parse-plan.ts';
 import { type Act, type Operation, type Plan, type PlanStep, planVersion } from './plan.ts';
 
 /** A strategy for choosing when and where faults occur. */

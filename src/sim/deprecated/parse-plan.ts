@@ -12,12 +12,10 @@ import {
   record,
   reject,
 } from '../trace/readers.ts';
-import type { Latency } from '../world/latency.ts';
+import { hostsMax } from '../world/host.ts';
+import { delayUsMax, latencyKeys } from '../world/latency.ts';
 import { pointNames } from '../world/point.ts';
 import { type Act, type Plan, type PlanStep, planVersion } from './plan.ts';
-
-/** Maximum number of hosts in a plan or a simulation. */
-export const hostsMax = 256;
 
 /** Maximum number of voters that a peer accepts. */
 export const votersMax = 32;
@@ -25,7 +23,6 @@ export const votersMax = 32;
 /** One day. */
 const timeMaxMs = 86_400_000;
 
-const delayUsMax = 60_000_000;
 const stepsMax = 10_000;
 
 /**
@@ -206,21 +203,12 @@ export function actFields(hostCount: number): Tables<Act, 'do'> {
   };
 }
 
-const latencyFields: Tables<Latency, 'kind'> = {
-  constant: { us },
-  uniform: { leastUs: us, mostUs: us },
-  exponential: { leastUs: us, meanUs: us },
-  'log-normal': { medianUs: us },
-  bimodal: { usualUs: us, rareUs: us },
-};
-
-/** Validates a latency for the `network` option. Unlike in a plan, extra fields are allowed. */
-export function isLatency(value: unknown): value is Latency {
-  if (typeof value !== 'object' || value === null || !('kind' in value)) return false;
-  const table = Object.entries(latencyFields).find(([kind]) => kind === value.kind)?.[1];
-  const isTime = (key: string): boolean => isWhole(Reflect.get(value, key), 0, delayUsMax);
-  return table !== undefined && Object.keys(table).every(isTime);
-}
+const latencyFields = Object.fromEntries(
+  Object.entries(latencyKeys).map(([kind, keys]) => [
+    kind,
+    Object.fromEntries(keys.map((key) => [key, us])),
+  ]),
+);
 
 function whole(least: number, most: number): Reader<number> {
   return checked(`an integer from ${least} to ${most}`, (value) => isWhole(value, least, most));

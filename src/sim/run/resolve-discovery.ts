@@ -1,8 +1,8 @@
 /** Validates a simulation's `discovery` option, and applies its defaults. */
 
-import { hostsMax } from '../deprecated/parse-plan.ts';
 import { knownOptions, msOf, numberOf, refuse, wordOf } from '../refusals.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
+import { hostsMax } from '../world/host.ts';
 import type { SimDiscoveryOptions } from './sim-options.ts';
 
 const act = 'simulate discovery';

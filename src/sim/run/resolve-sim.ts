@@ -5,15 +5,15 @@ import { types } from 'node:util';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
 import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
-import { hostsMax, isLatency, parsePlan } from '../deprecated/parse-plan.ts';
+import { parsePlan } from '../deprecated/parse-plan.ts';
 import type { Plan } from '../deprecated/plan.ts';
 import type { PlanMesh } from '../faults/fault.ts';
 import { isSwarm, needsDisks, type Swarm } from '../faults/swarm.ts';
 import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
-import { type HostSetup, urlOf } from '../world/host.ts';
-import { type Latency, latencies } from '../world/latency.ts';
+import { type HostSetup, hostsMax, urlOf } from '../world/host.ts';
+import { isLatency, type Latency, latencies } from '../world/latency.ts';
 import {
   type ClockSetting,
   clockPresets,

@@ -1,13 +1,12 @@
 /** Implements `sim.deployment`, which adds and removes instances like an orchestrator. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { hostsMax } from '../deprecated/parse-plan.ts';
 import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { SimPeerOptions } from '../run/sim-options.ts';
 import type { Discovery } from '../world/discovery.ts';
-import type { Host } from '../world/host.ts';
+import { type Host, hostsMax } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
 import { isolate, type SimGroup, type SimIsolateOptions } from './sim-isolation.ts';
 import type { SimStopOptions } from './sim-node.ts';

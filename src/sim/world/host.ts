@@ -23,6 +23,9 @@ import type { Death, Network } from './network.ts';
 import { Process } from './process.ts';
 import { Stream } from './random.ts';
 
+/** Maximum number of hosts in a plan or a simulation. */
+export const hostsMax = 256;
+
 /** The options of a host. */
 export interface HostSetup {
   /** The unique name of the machine. */

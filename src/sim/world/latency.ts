@@ -33,6 +33,31 @@ export const latencies: Readonly<
   jittery: { kind: 'bimodal', usualUs: 500, rareUs: 200_000 },
 });
 
+/** Maximum value of each field of a latency: one minute. */
+export const delayUsMax = 60_000_000;
+
+/** The numeric fields of each kind of latency. */
+export const latencyKeys: {
+  readonly [Each in Latency as Each['kind']]: readonly (keyof Each)[];
+} = {
+  constant: ['us'],
+  uniform: ['leastUs', 'mostUs'],
+  exponential: ['leastUs', 'meanUs'],
+  'log-normal': ['medianUs'],
+  bimodal: ['usualUs', 'rareUs'],
+};
+
+/** Validates a latency for the `network` option. Unlike in a plan, extra fields are allowed. */
+export function isLatency(value: unknown): value is Latency {
+  if (typeof value !== 'object' || value === null || !('kind' in value)) return false;
+  const keys = Object.entries(latencyKeys).find(([kind]) => kind === value.kind)?.[1];
+  const isDelay = (key: string): boolean => {
+    const us = Reflect.get(value, key);
+    return Number.isInteger(us) && us >= 0 && us <= delayUsMax;
+  };
+  return keys?.every(isDelay) ?? false;
+}
+
 /** Maps a random 32-bit value to a delay, in whole microseconds. */
 export function delayUs(latency: Latency, draw: number): number {
   switch (latency.kind) {
