@@ -128,15 +128,14 @@ export type Grants = Float64Array;
 /** How many numbers a grant takes among {@link Grants}. */
 export const perGrant = 3;
 
-/** Conductor → process. */
-export interface Order {
-  readonly id: number;
-  readonly name: CallName;
-  readonly order: unknown;
+/** The commands of a benchmark process. */
+export interface WorkerOrders {
+  /** The port of a bare server, or 0 for a client. */
+  port(): number;
+  call(name: CallName, order: unknown): Promise<Outcome>;
 }
 
-/** Process → conductor. `ready` is the first; a server's has a port. */
-export type News =
-  | { readonly type: 'ready'; readonly port: number }
-  | { readonly type: 'answer'; readonly id: number; readonly answer: unknown }
-  | { readonly type: 'failed'; readonly id: number; readonly reason: string };
+/** A failed call is a value, so that the conductor can print its reason and continue. */
+export type Outcome =
+  | { readonly type: 'answer'; readonly answer: unknown }
+  | { readonly type: 'failed'; readonly reason: string };

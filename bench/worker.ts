@@ -4,7 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AnswerOf, CallName, News, Order, OrderOf } from './calls.ts';
+import { takeOrders } from '../test/support/parent.ts';
+import type { AnswerOf, CallName, OrderOf, Outcome, WorkerOrders } from './calls.ts';
 import { takeRole } from './clients/connect.ts';
 import type { Held, LockClient } from './clients/lock-client.ts';
 import type { ProcessSetup } from './clients/setup.ts';
@@ -117,9 +118,7 @@ const handlers: Handlers = {
   },
 };
 
-process.on('message', (order: Order) => void obey(order));
-process.on('disconnect', () => process.exit());
-tell({ type: 'ready', port: role.role === 'server' ? role.port : 0 });
+takeOrders({ port: () => (role.role === 'server' ? role.port : 0), call } satisfies WorkerOrders);
 
 function client(): LockClient {
   if (role.role === 'client') return role.client;
@@ -136,16 +135,12 @@ async function takeAndRelease(key: string): Promise<unknown> {
   }
 }
 
-async function obey({ id, name, order }: Order): Promise<void> {
+async function call(name: CallName, order: unknown): Promise<Outcome> {
   try {
     const handler = handlers[name] as (order: unknown) => Promise<unknown>;
-    tell({ type: 'answer', id, answer: await handler(order) });
+    return { type: 'answer', answer: await handler(order) };
   } catch (error) {
     const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    tell({ type: 'failed', id, reason });
+    return { type: 'failed', reason };
   }
-}
-
-function tell(news: News): void {
-  process.send?.(news);
 }

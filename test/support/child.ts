@@ -3,11 +3,12 @@
 import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import type { Done, Order } from './parent.ts';
 
-export interface ChildOptions<News> extends Pick<ForkOptions, 'execArgv' | 'execPath'> {
+export interface ChildOptions<News>
+  extends Pick<ForkOptions, 'execArgv' | 'execPath' | 'serialization'> {
   readonly name: string;
   /** The argument of the program, which gets it as JSON. */
   readonly setup: unknown;
-  /** How long an order, or the end of the process, may take. */
+  /** Timeout for a command, and for the exit after `close()`. `Infinity` disables it. */
   readonly patienceMs: number;
   hear?(news: News): void;
   /** Is called if the process is late, or ends unasked. */
@@ -26,10 +27,10 @@ export class Child<Orders extends Methods<Orders>, News = never> {
   #expectedEnd: 0 | 'SIGKILL' | null = null;
 
   constructor(program: URL | string, options: ChildOptions<News>) {
-    const { execArgv = [], execPath, fail, hear, name, setup } = options;
+    const { execArgv = [], execPath, fail, hear, name, serialization, setup } = options;
     this.name = name;
     this.#options = options;
-    this.process = fork(program, [JSON.stringify(setup)], { execArgv, execPath });
+    this.process = fork(program, [JSON.stringify(setup)], { execArgv, execPath, serialization });
     this.process.on('error', fail);
     this.process.on('message', (messages: Done[]) => {
       for (const message of messages) {
@@ -80,6 +81,7 @@ export class Child<Orders extends Methods<Orders>, News = never> {
 
   #inTime<T>(what: string, promise: Promise<T>): Promise<T> {
     const { fail, patienceMs } = this.#options;
+    if (patienceMs === Infinity) return promise;
     const late = new Error(`Process ${this.name} has not ${what} after ${patienceMs} ms`);
     const watchdog = setTimeout(fail, patienceMs, late).unref();
     return promise.finally(() => clearTimeout(watchdog));
