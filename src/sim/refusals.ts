@@ -4,6 +4,9 @@
  */
 
 import { describeValue } from '../peer/api/words.ts';
+import { flagOf, isRecord, refuse } from '../peer/options/checks.ts';
+
+export { refuse };
 
 /** The valid range of a number, including both limits. */
 interface Bounds {
@@ -14,11 +17,6 @@ interface Bounds {
 
 /** Maximum duration that the API accepts, in milliseconds: one year. */
 const msMax: number = 366 * 86_400_000;
-
-/** @throws `TypeError` always */
-export function refuse(act: string, wanted: string, received: unknown): never {
-  throw new TypeError(`Cannot ${act}: ${wanted}, received ${describeValue(received)}`);
-}
 
 /** Quotes a bare option name, which could be misread as an ordinary word. Leaves phrases alone. */
 function subjectOf(what: string): string {
@@ -43,10 +41,8 @@ export function numberOf(
   return refuse(act, `${subjectOf(what)} must be ${kind} from ${least} to ${most}`, value);
 }
 
-export function booleanOf(act: string, value: unknown, what: string): boolean {
-  return typeof value === 'boolean'
-    ? value
-    : refuse(act, `${subjectOf(what)} must be true or false`, value);
+export function booleanOf(act: string, value: unknown, option: string): boolean {
+  return flagOf(value, option, act);
 }
 
 export function functionOf<F extends (...args: never[]) => unknown>(
@@ -74,9 +70,7 @@ export function wordOf<Word extends string>(
 /** Validates that `value` is `undefined`, or an object whose keys are all in `known`. */
 export function knownOptions(act: string, value: unknown, known: readonly string[]): void {
   if (value === undefined) return;
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    refuse(act, 'options must be an object', value);
-  }
+  if (!isRecord(value)) refuse(act, 'options must be an object', value);
   const unknown = Object.keys(value).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   throw new TypeError(
