@@ -89,19 +89,19 @@ export const usage: string = `Usage: npm run bench -- [options]
                    permits, what a semaphore costs,
                    schedules, what jobs cost when they are due together,
                    discovery, what a mesh with discover costs, or
-                   scale, what it costs where a lock stays, and where there are many
-  --json           end with a line of JSON
-  --rounds N       how often each figure is taken; the median counts (3)
-  --measures A,B   only these; of speed: ${measureNames.join(', ')};
-                   of service: ${serviceSettings.join(', ')};
-                   of permits: ${permitMeasures.join(', ')};
-                   of schedules: ${scheduleCounts.join(', ')};
-                   of discovery: ${discoveryMeasures.join(', ')};
-                   of scale: ${scaleMeasures.join(', ')}
-  --quick          a short run, with unreliable figures; not of scale
-  --systems A,B    only these; of speed: ${systemNames.join(', ')};
-                   of service: ${serviceSystems.join(', ')}
-  --pairs N        of service and discovery: the locks of a system in a round (300; quick: 25)`;
+                   scale, what it costs with cached locks, and with many locks, voters or jobs
+  --json           finish with a line of JSON
+  --rounds N       measurements per figure; the median is reported (3)
+  --measures A,B   only these; for speed: ${measureNames.join(', ')};
+                   for service: ${serviceSettings.join(', ')};
+                   for permits: ${permitMeasures.join(', ')};
+                   for schedules: ${scheduleCounts.join(', ')};
+                   for discovery: ${discoveryMeasures.join(', ')};
+                   for scale: ${scaleMeasures.join(', ')}
+  --quick          a short run, with unreliable figures; not for scale
+  --systems A,B    only these; for speed: ${systemNames.join(', ')};
+                   for service: ${serviceSystems.join(', ')}
+  --pairs N        for service and discovery: locks per system and round (300; quick: 25)`;
 
 /** @throws `TypeError` for what is not a flag, or not a value of one, or not of the suite */
 export function parseFlags(args: readonly string[]): Flags {
@@ -181,7 +181,9 @@ function refuse(
   for (const [flag, value] of Object.entries(flags)) {
     if (value === undefined || value === false) continue;
     const received = value === true ? flag : `${flag} ${value}`;
-    throw new TypeError(`Cannot run suite ${suite} with ${received}: ${flag} is of another suite`);
+    throw new TypeError(
+      `Cannot run suite ${suite} with ${received}: ${flag} belongs to a different suite`,
+    );
   }
 }
 
@@ -201,7 +203,7 @@ function discoveryMeasuresIn(
 function countOf(flag: string, text: string): number {
   const count = Number(text);
   if (Number.isSafeInteger(count) && count > 0) return count;
-  throw new TypeError(`Cannot run so many ${flag}: --${flag} must be 1 or more, received ${text}`);
+  throw new TypeError(`Invalid number of ${flag}: --${flag} must be 1 or more, received ${text}`);
 }
 
 /** Those of `known` that `text` has, in their own order. */

@@ -23,10 +23,10 @@ show('with tokens', exclusive, { model: 'fenced' });
 show('with tokens, 20 clients', many, { model: 'fenced' });
 show('semaphore of 3', permits, { model: 'semaphore:3' });
 show('tokens alone', exclusive, { model: 'tokens' });
-show('exclusive, all of it searched', exclusive, { model: 'exclusive', searchesAll: true });
-show('with tokens, all of it searched', exclusive, { model: 'fenced', searchesAll: true });
-show('tries and time-outs explained', exclusive, { model: 'fenced', strict: true });
-show('illegal at its end', spoiled(exclusive), { model: 'fenced' });
+show('exclusive, full search', exclusive, { model: 'exclusive', searchesAll: true });
+show('with tokens, full search', exclusive, { model: 'fenced', searchesAll: true });
+show('strict: failed tries and timeouts checked', exclusive, { model: 'fenced', strict: true });
+show('illegal at the end', spoiled(exclusive), { model: 'fenced' });
 showText();
 
 function show(

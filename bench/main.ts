@@ -14,7 +14,7 @@ import { runService } from './service/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
 
-const placement = 'every process by itself on loopback, placed by the scheduler';
+const placement = 'separate processes on loopback, placed by the scheduler';
 
 const flags = readFlags();
 const children = new Children();

@@ -43,7 +43,7 @@ const contentionColumns: readonly Column[] = [
 ];
 
 const tables: readonly Table[] = [
-  { title: 'One pair after the other', measure: 'sequential', columns: pairColumns },
+  { title: 'Sequential pairs', measure: 'sequential', columns: pairColumns },
   { title: '64 pairs in flight from one client', measure: 'in64', columns: pairColumns },
   {
     title: '8 contenders in 3 processes for one key',
@@ -53,12 +53,12 @@ const tables: readonly Table[] = [
   { title: '10 contenders', measure: 'waiters10', columns: contentionColumns.slice(0, 3) },
   { title: '10,000 contenders', measure: 'waiters10k', columns: contentionColumns.slice(0, 3) },
   {
-    title: 'Memory of a lock that is held, over all processes',
+    title: 'Memory per held lock, across all processes',
     measure: 'held',
     columns: [['bytes', ({ bytesPerHeldLock }) => fixed(bytesPerHeldLock, 0)]],
   },
   {
-    title: 'Memory of a claim that waits, over all processes',
+    title: 'Memory per waiting claim, across all processes',
     measure: 'queued',
     columns: [['bytes', ({ bytesPerWaiter }) => fixed(bytesPerWaiter, 0)]],
   },
@@ -96,7 +96,7 @@ export function ratioTable(ratios: Ratios, byRound: readonly Ratios[]): string {
 export function lifeLines({ idlePercent, handOverMs, takeoverMs, leaseMs }: LifeFigures): string {
   return [
     `idle mesh of three: ${idlePercent.toFixed(2)} % of a core`,
-    `clean stop: next holder after ${handOverMs.map(ms).join(', ')}`,
+    `graceful shutdown: next holder after ${handOverMs.map(ms).join(', ')}`,
     `SIGKILL: next holder after ${ms(takeoverMs)} (lease ${ms(leaseMs)})`,
   ].join('\n');
 }
@@ -107,7 +107,7 @@ export function overlapLines(results: Results): readonly string[] {
     const overlaps = results.worst(name, 'overlaps');
     return overlaps === 0
       ? []
-      : [`${name}: ${overlaps} grants before the release of the one before`];
+      : [`${name}: ${overlaps} grants before the previous holder's release`];
   });
 }
 

@@ -79,7 +79,7 @@ describe('figures', () => {
 
   test('appear in a table with their goals', () => {
     const table = figureTable(figuresOf(raw), [figuresOf(raw), figuresOf({})]);
-    expect(table).toMatch(/lingering.* 400,000 .*≥ 300,000 +≥ 1,000,000 +reached/);
+    expect(table).toMatch(/cached lock.* 400,000 .*≥ 300,000 +≥ 1,000,000 +reached/);
     expect(table).toMatch(/per waiter.* 1,600 .*≤ 1,500 +≤ 600 +short/);
     expect(goalText(null, figureGoals.pairs7Over3)).toBe('');
   });

@@ -35,7 +35,7 @@ const handlers: Handlers = {
   block: runBlocking,
   relay: (order) => {
     if (role.role === 'relay') return role.relay.open(order);
-    throw new Error('This process is no relay');
+    throw new Error('This process is not a relay');
   },
   contend: (order) => runContenders(client(), order),
   hold: async ({ prefix, count }) => {
@@ -122,7 +122,7 @@ takeOrders({ port: () => (role.role === 'server' ? role.port : 0), call } satisf
 
 function client(): LockClient {
   if (role.role === 'client') return role.client;
-  throw new Error('A server takes no locks');
+  throw new Error('A server cannot take locks');
 }
 
 async function takeAndRelease(key: string): Promise<unknown> {

@@ -23,7 +23,8 @@ export async function serveWs(onSocket: (socket: WebSocket) => void): Promise<nu
   server.on('connection', onSocket);
   await once(server, 'listening');
   const address = server.address();
-  if (address === null || typeof address === 'string') throw new Error('Listens on no port');
+  if (address === null || typeof address === 'string')
+    throw new Error('The server is not listening on a port');
   return address.port;
 }
 

@@ -33,8 +33,8 @@ export function discoveryRatios(raw: Raw): Raw {
 
 const pacedTables = [
   ['member', 'a voter and a member, of four instances', ['voter', 'member']],
-  ['folder', 'three processes and a folder', ['lockmesh', 'warm', 'proper-lockfile']],
-  ['instances', 'a member among so many instances (of 3: a voter)', ['3', '30', '100']],
+  ['folder', 'three processes in single-host mode', ['lockmesh', 'warm', 'proper-lockfile']],
+  ['instances', 'a member, by instance count (a voter at 3 instances)', ['3', '30', '100']],
 ] as const;
 
 /** Only those that have figures. */
@@ -80,7 +80,7 @@ function scriptTables(medians: Raw): readonly string[] {
         return [scriptTitles[way], ...cells];
       });
     if (rows.length === 0) return [];
-    const head = ['', 'total ms', '÷ flock', 'processor ms', '÷ flock'];
+    const head = ['', 'total ms', '÷ flock', 'CPU ms', '÷ flock'];
     return `Scripts that take one lock, ${count} at once\n${aligned([head, ...rows])}`;
   });
 }

@@ -63,5 +63,5 @@ async function runScript(children: Children, way: ScriptWay, library: string): P
   children.add(child);
   const [[code, signal], errors] = await Promise.all([once(child, 'exit'), text(child.stderr)]);
   if (code === 0) return;
-  throw new Error(`A script ended with ${signal ?? code}: ${errors.replaceAll('\n', ' ')}`);
+  throw new Error(`A script exited with ${signal ?? code}: ${errors.replaceAll('\n', ' ')}`);
 }

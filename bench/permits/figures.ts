@@ -19,7 +19,7 @@ export const backlogLoads: readonly BacklogLoad[] = [32, 500].map((permits) => (
 
 export const rateLoad: BacklogLoad = { permits: 32, callers: 300, workMs: 20 };
 
-const patternTitles = { series: 'one after the other', burst: 'all at once' };
+const patternTitles = { series: 'sequential', burst: 'all at once' };
 
 export const permitFigures: readonly Figure[] = [
   ...freeLoads.map(({ pattern, permits }): Figure => {

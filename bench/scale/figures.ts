@@ -42,8 +42,8 @@ export const figureGoals: Readonly<Record<FigureName, Goal>> = {
 
 /** What the figures are called for people. */
 export const figureTitles: Readonly<Record<FigureName, string>> = {
-  lingeringPairsPerS: 'lingering: acquire and release again, a second',
-  handOverOverFresh: 'p50 of acquire: lingers elsewhere ÷ nobody has it',
+  lingeringPairsPerS: 'cached lock: acquire and release pairs/s',
+  handOverOverFresh: 'p50 of acquire: cached by a different peer ÷ free',
   messages9Replicas3Over3: 'messages per voter and lock: 9 voters, replicas 3 ÷ 3 voters',
   pairs7Over3: 'pairs/s, 64 in flight: 7 voters ÷ 3',
   pairs7Replicas3Over3: 'pairs/s, 64 in flight: 7 voters, replicas 3 ÷ 3',

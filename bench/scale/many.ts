@@ -97,7 +97,7 @@ export function measureMany(
 /** What has lost its locks meanwhile, since the machine was too busy, has nothing to be watched. */
 async function assertHolds(mesh: Running | undefined): Promise<void> {
   const holding = await clientAt(mesh, 0).call('holding', null);
-  if (holding !== held) throw new Error(`A peer holds ${holding} locks, and not ${held}`);
+  if (holding !== held) throw new Error(`A peer holds ${holding} locks instead of ${held}`);
 }
 
 /** Milliseconds of processor time a second, of all peers. */
