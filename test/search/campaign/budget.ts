@@ -80,7 +80,7 @@ export class Budget {
 
   /** A proven end costs no lease, whatever the survivors hold (rules 13.16, 13.17). */
   #lookAtEnds(): void {
-    this.#allow(this.#effects.endedAt + promptMs, 'a process has ended');
+    this.#allow(this.#effects.endedAt + promptMs, 'a process has exited');
   }
 
   /** Enough voters run. Only a fault that keeps each caller from them costs time. */
@@ -111,7 +111,7 @@ export class Budget {
       if (!story.holdsNothing && views.length > 0) this.#hold(leaseMs, 'the old locks');
     }
     if (this.#inMesh.some((life) => !lives.includes(life)))
-      this.#restart(promptMs, 'a peer of the old mesh has ended');
+      this.#restart(promptMs, 'a peer of the old mesh has exited');
     this.#inMesh = views.map(({ life }) => life);
     if (sim.now - around.shakenAt <= lookMs) this.#restart(askAgainMs, 'broken connections');
     const line = lives.filter(({ host }) => listed.has(host) && !host.isStopping);
@@ -121,7 +121,8 @@ export class Budget {
     const refusing = [...listed].filter((host) => !host.isUp).length;
     // The answer of a pod that counts as stopped outnumbers no refusal (rule 13.19).
     const counted = listed.size - line.filter(({ awaitsStatus }) => awaitsStatus).length;
-    if (!this.#run.isFolder && 2 * refusing >= counted) this.#hold(promptMs, 'half refuse');
+    if (!this.#run.isFolder && 2 * refusing >= counted)
+      this.#hold(promptMs, 'at least half of the addresses refuse connections');
   }
 
   /** The oldest listed peer founds. The younger ones follow it, so their waits do not count. */
@@ -133,15 +134,17 @@ export class Budget {
       this.#founders.delete(life);
       this.#restart(
         this.#run.isFolder ? promptMs : followMs,
-        `${life.host.name} has ended, or has left the list`,
+        `${life.host.name} has exited, or has left the list`,
       );
     }
     if (founder !== undefined) this.#founders.add(founder);
-    if (founder !== before || founder === undefined) this.#hold(promptMs, 'no founder was listed');
+    if (founder !== before || founder === undefined)
+      this.#hold(promptMs, 'no bootstrapping peer was listed');
     for (const { answeredAt, failedAt, startedAt } of founder ? [founder] : this.#effects.lives) {
-      this.#restart(startedAt - now, 'the founder has started');
+      this.#restart(startedAt - now, 'the bootstrapping peer has started');
       if (failedAt > answeredAt) this.#hold(retryMs, 'discovery fails');
-      if (now + lookMs - answeredAt > blindMs) this.#restart(0, 'the founder has no list');
+      if (now + lookMs - answeredAt > blindMs)
+        this.#restart(0, 'the bootstrapping peer has no list');
     }
   }
 
@@ -160,7 +163,7 @@ export class Budget {
       const isShort = host.isUp && now - since + 2 * lookMs < silenceMs;
       const isOnlyFounder = host === this.#founder?.host && this.#founders.size === 1;
       if (isShort || isOnlyFounder || this.#clear.has(host)) return;
-      this.#restart(host.isUp ? promptMs : askAgainMs, `${host.name} is silent`);
+      this.#restart(host.isUp ? promptMs : askAgainMs, `${host.name} is unresponsive`);
     } else {
       this.#silentSince.delete(host);
       const isAsked = this.#founder !== undefined && !isStalled(this.#founder.host);

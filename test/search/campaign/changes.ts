@@ -74,8 +74,8 @@ export class Changes {
     const epoch = Math.max(...this.#states.map((state) => state.epoch));
     return this.nodes.flatMap((node) => {
       const state = partsOf(node.peer).mesh.state;
-      if (this.#open.get(node)) return `propose() of ${node.id} is open`;
-      if (state.target !== null) return `${node.id} is in joint`;
+      if (this.#open.get(node)) return `propose() of ${node.id} is still pending`;
+      if (state.target !== null) return `${node.id} is in joint consensus`;
       return state.epoch < epoch ? `${node.id} does not know epoch ${epoch}` : [];
     });
   }

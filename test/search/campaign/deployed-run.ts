@@ -150,7 +150,7 @@ export class DeployedRun extends JudgedRun {
     const foundedAt = peer.status().discovery?.foundedAt ?? this.#foundedAt;
     this.#foundedAt ??= foundedAt;
     const isAllowed = this.mayFound || foundedAt === this.#foundedAt;
-    this.check('kept', isAllowed, `${peer.id} is in a second mesh`);
+    this.check('kept', isAllowed, `Split brain: ${peer.id} is in a different mesh`);
   }
 
   async play(): Promise<Measures> {
@@ -223,7 +223,8 @@ export class DeployedRun extends JudgedRun {
         await this.sim.sleep(ms);
         ms = this.platformEffects.endedAt + promptMs - this.sim.now;
       }
-      if (!isDone) this.check('gap', false, `A call waits 1 s after an end. ${this.#describe()}`);
+      if (!isDone)
+        this.check('gap', false, `A call still waits 1 s after an exit. ${this.#describe()}`);
     };
     void watch();
     await work;
@@ -277,7 +278,7 @@ export class DeployedRun extends JudgedRun {
     await this.pass(15);
     this.hasOneMesh = true;
     const isLogged = meshes.size < 2 || service.warnings.has('two-meshes');
-    this.check('warnings', isLogged, 'Two meshes ran, and no peer warns of two-meshes');
+    this.check('warnings', isLogged, 'A split brain occurred, but no peer warns of two-meshes');
   }
 
   get #serves(): boolean {
@@ -301,7 +302,7 @@ export class DeployedRun extends JudgedRun {
       this.#budget?.look();
       if (this.#budget !== null && sim.now > this.#budget.dueAtMs) {
         const { reason, sinceMs } = this.#budget;
-        const what = `No grant for ${Math.round(sim.now - sinceMs)} ms (last excuse: ${reason})`;
+        const what = `No grant for ${Math.round(sim.now - sinceMs)} ms (last reason: ${reason})`;
         this.check('gap', false, `${what}. ${this.#describe()}`);
       }
       service.checkFreeLocks();

@@ -110,7 +110,7 @@ function unfinished(run: Run, node: SimNode): readonly string[] {
   return run
     .open(node)
     .slice(0, 3)
-    .map(({ kind, names }) => `${kind} of ${names} on ${node.id} is open`);
+    .map(({ kind, names }) => `${kind} of ${names} on ${node.id} is still pending`);
 }
 
 /** Waits until there is no problem. Fails the run if that takes longer than its open calls need. */

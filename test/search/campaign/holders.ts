@@ -45,7 +45,7 @@ export class Holders {
     const names = this.#locks.get(holder)?.flatMap((lock) => lock.names) ?? [];
     const served = Promise.all(names.map((name) => take(node, name))).catch((error: unknown) => {
       const isExcused = error instanceof PeerClosedError;
-      this.#run.check('calls', isExcused, `A call that waits on ${node.id} fails with ${error}`);
+      this.#run.check('calls', isExcused, `A waiting call on ${node.id} fails with ${error}`);
     });
     this.#waiters.push({ node, holder, served });
   }

@@ -84,7 +84,7 @@ export class Job {
 
   /** @param spared how many fires without a time the story's deploys may cost */
   judge(spared: number): void {
-    this.#check(!this.isBusy, 'has a call that does not end');
+    this.#check(!this.isBusy, 'has a call that never settles');
     const fires = this.fires.map((due) => this.#calls.filter((call) => call.due === due));
     const { sim, periodMs } = this.#terms;
     for (const [first, next] of fires) {
@@ -137,7 +137,7 @@ export class Job {
     const skipped = calls.filter(({ end, work }) => work === null && end?.hasFailed === false);
     const keptMs = this.plan.kind === 'text' ? 0.98 * this.plan.rememberMs : Infinity;
     const again = others.find(({ atMs }) => first && atMs - first.atMs < keptMs);
-    const twice = `runs the fire ${again?.due} on ${first?.process.id} and ${again?.process.id}`;
+    const twice = `runs occurrence ${again?.due} on ${first?.process.id} and ${again?.process.id}`;
     this.#check(again === undefined || mayRepeat(this.#terms), twice);
     if (first !== undefined || skipped.length === 0) return;
     const isOverlap = calls.some((call) => this.#meetsRun(call));
@@ -146,14 +146,14 @@ export class Job {
     const hasFailed = calls.some((call) => isCutShort(call) && !(isSteady && call.end));
     reach(sim, 'a fire was skipped for an overlap', isOverlap && !hasFailed);
     reach(sim, 'a fire was known after its winner had failed', hasFailed && !isOverlap);
-    this.#check(isOverlap || hasFailed, `skips the fire ${skipped[0]?.due} on all instances`);
+    this.#check(isOverlap || hasFailed, `skips occurrence ${skipped[0]?.due} on all instances`);
   }
 
   /** Intervals have no common fires, so their first and their last may count or not. */
   #judgeCount(fires: readonly (readonly Call[])[], spared: number): void {
     const { runs } = this;
     const edge = this.plan.kind === 'interval' ? 1 : 0;
-    const counts = `has ${runs} runs for ${fires.length} fires`;
+    const counts = `has ${runs} runs for ${fires.length} occurrences`;
     this.#check(runs <= fires.length + edge || mayRepeat(this.#terms), counts);
     const isOwed = (call: Call): boolean => !isCutShort(call) && !this.#meetsRun(call);
     const owed = fires.filter((calls) => calls.every(isOwed)).length;

@@ -272,7 +272,7 @@ export class Operator {
     const lock = await peer.acquire(`held by ${id}`, { signal }).catch(() => undefined);
     if (lock === undefined) return;
     await sleep(3_600_000, { signal: AbortSignal.any([signal, lock.signal]) }).catch(() => {});
-    const message = `${id} has lost its lock in a calm rollout: ${lock.signal.reason}`;
+    const message = `${id} lost its lock in a calm rollout: ${lock.signal.reason}`;
     this.run.check('survival', lock.held || signal.aborted || !this.keepsLocks, message);
     await lock.release();
   }
@@ -297,7 +297,7 @@ function problemOf(node: SimNode, release: Release): string | undefined {
     return `${node.id} reports ${seen}`;
   }
   const others = differences(node, release);
-  return others.length === 0 ? undefined : `${node.id} has another ${others.join(', ')}`;
+  return others.length === 0 ? undefined : `${node.id} has a different ${others.join(', ')}`;
 }
 
 function goalsOf(old: Release, next: Release): readonly RolloutGoal[] {

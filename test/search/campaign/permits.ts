@@ -70,7 +70,7 @@ export class Permits {
       const [askedAtMs = Infinity] = calls.values();
       for (let slot = 0; askedAtMs < longAgoMs && slot < permits; slot += 1) {
         if (this.#holders.has(slot) || (this.#freedAtMs.get(slot) ?? 0) >= longAgoMs) continue;
-        const message = `${peer.id} has waited ${this.findMsMax} ms beside the free slot ${slot}`;
+        const message = `${peer.id} has waited ${this.findMsMax} ms although slot ${slot} is free`;
         return this.#terms.check('unused', false, message);
       }
     }

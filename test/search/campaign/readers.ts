@@ -29,7 +29,11 @@ export class Readers {
     return this.#read(call, async (lock) => {
       const waitedMs = run.sim.now - askedAtMs;
       const isPrompt = left === call.names.length || waitedMs <= this.answerMsMax;
-      run.check('readers', isPrompt, `${call.id} waits ${waitedMs} ms for a lock that it has`);
+      run.check(
+        'readers',
+        isPrompt,
+        `${call.id} waits ${waitedMs} ms for a lock that it already holds`,
+      );
       await call.sleep(call.holdMs / call.names.length);
       if (left > 1 && lock.held) await this.nest(call, left - 1);
     });

@@ -41,7 +41,7 @@ export async function followAcceptance(operator: Operator): Promise<void> {
   await operator.replace(sim.node('a'), release);
   sim.partition('isolate', { order: ['b', 'c'], breaks: true });
   await operator.replace(sim.node(random.pick(['b', 'c'])), release);
-  await operator.until('two voters do not end the change', () => operator.isInForce(release));
+  await operator.until('two voters do not complete the change', () => operator.isInForce(release));
   await finish(operator, release);
 }
 

@@ -86,7 +86,7 @@ export class ScheduleCheck {
     this.#name = name;
     this.#saved = new SavedRunCheck(run, name);
     const model = runStateOfSim.get(run.sim)?.checks?.model;
-    if (model === undefined) throw new Error('A story of schedules needs the checks');
+    if (model === undefined) throw new Error('A schedule story requires the checks to be enabled');
     const callerOf = ({ host }: CoreView): Caller | undefined => this.#callers.get(host.name);
     model.asked.push((claim) => {
       const caller = callerOf(claim.core);
@@ -169,7 +169,7 @@ export class ScheduleCheck {
     const due = given.due.getTime();
     const what = `${id} starts attempt ${attempt} of ${due}`;
     this.#check('lock', caller.claim?.grant?.token === token, `${what} without the job's lock`);
-    this.#check('lock', !this.#starts.some((it) => this.#works(it)), `${what} beside another run`);
+    this.#check('lock', !this.#starts.some((it) => this.#works(it)), `${what} during another run`);
     const isWritten = this.#record?.fire === due && this.#record.attempt === attempt;
     this.#check('once', isWritten, `${what} before a quorum has it`);
     this.#saved.require(this.#record);
@@ -210,7 +210,7 @@ export class ScheduleCheck {
         caller.excusedAt = Math.max(caller.excusedAt, sim.now);
       const idleMs = Math.round(Math.min(sim.now - caller.excusedAt, process.wall() - due));
       if (idleMs <= allowedMs + promptMs) continue;
-      const what = `${process.id} leaves ${due} open for ${idleMs} ms`;
+      const what = `${process.id} leaves ${due} unfinished for ${idleMs} ms`;
       this.#check('done', false, `${what}. The record is ${JSON.stringify(this.#record)}`);
     }
   }
@@ -247,7 +247,7 @@ export class ScheduleCheck {
     if (last === null || last.fire < fire) {
       const isOpen = fire > caller.calledAt || this.#catchesUp(caller, fire);
       this.#check('once', isOpen, `${what}, which was due before its call`);
-      this.#check('done', attempt === 1, `${what} as the first`);
+      this.#check('done', attempt === 1, `${what} as the first attempt`);
       reach(sim, 'a late run followed skipped due times', last !== null && last.next < fire);
       return;
     }

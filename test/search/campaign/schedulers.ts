@@ -121,7 +121,7 @@ export class Schedulers {
     });
     for (const { name } of this.#jobs) {
       const hasEnded = known.some(({ end, job }) => job.endsWith(name) && end !== null);
-      this.#terms.check('jobs', hasEnded, `No peer knows how the ${name} has ended`);
+      this.#terms.check('jobs', hasEnded, `No peer knows the outcome of the ${name}`);
     }
   }
 

@@ -63,7 +63,7 @@ export class Service {
     for (const { atMs, process } of this.#timed) {
       const [{ id }, ms] = [process, Math.round(this.#unpausedMs - atMs)];
       if (ms <= promptMs || !this.#runs(process)) continue;
-      run.check('gap', !run.isMild, `${id} waits ${ms} ms for a free lock, beside the pauses`);
+      run.check('gap', !run.isMild, `${id} waits ${ms} ms for a free lock, excluding pauses`);
     }
   }
 
@@ -181,7 +181,7 @@ export class Service {
     const what = `${process.id} gets ${name}, but ${node.id}`;
     run.check('exclusion', !before.lock.held, `${what} still holds it`);
     const isTold = before.lock.signal.aborted || node.isPaused;
-    run.check('told-first', isTold, `${what} has not been told of its loss`);
+    run.check('told-first', isTold, `${what} has not been notified of its loss`);
     const earlyMs = (before.deadline ?? 0) - before.process.wall();
     const isEarly =
       earlyMs > 0 && earlyMs < Infinity && before.lock.signal.reason instanceof LockLostError;
@@ -228,7 +228,7 @@ export class Service {
     let due = 0;
     const work = (): void => {
       const isExcused = !run.isOrderly && (hasLostRecords(run.sim) || !run.hasOneMesh);
-      run.check('jobs', !this.#fires.has(due) || isExcused, `The job of ${due} runs twice`);
+      run.check('jobs', !this.#fires.has(due) || isExcused, `The job due at ${due} runs twice`);
       this.#fires.add(due);
     };
     const fire = peer.singleton('job', work, { per: 'fire', remember: fireMs });

@@ -72,7 +72,7 @@ export class SharedWork {
 
   judge(): void {
     const { periodMs, sim, faultLevel } = this.#terms;
-    this.#check(!this.isBusy, 'has a call that does not end');
+    this.#check(!this.isBusy, 'has a call that never settles');
     const runs = this.#calls.flatMap(({ work, ...call }) => (work ? { ...call, work } : []));
     runs.sort((one, other) => one.work.atMs - other.work.atMs);
     for (const [at, { keepMs, process, sharedAtMs, work }] of runs.entries()) {

@@ -75,7 +75,7 @@ function evict(answers?: 'failAnswers' | 'freezeAnswers'): DeployedStory {
       run.add(2);
     }
     await run.breakAssumption(150);
-    run.check('story', run.service.warnings.has('two-meshes'), 'No second mesh has formed');
+    run.check('story', run.service.warnings.has('two-meshes'), 'No split brain occurred');
   };
   return { warm: [1, 1, 1], play };
 }

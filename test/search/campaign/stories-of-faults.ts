@@ -183,7 +183,11 @@ export const storiesOfFaults: Readonly<Record<string, Story>> = {
       await run.sim.sleep(0);
       node.pause(run.leases(0.05, 0.5));
       const { unanswered = [] } = await query;
-      run.check('looking', unanswered.length === 0, `${node.id} reports ${unanswered} as silent`);
+      run.check(
+        'looking',
+        unanswered.length === 0,
+        `${node.id} reports ${unanswered} as unresponsive`,
+      );
     },
   },
 

@@ -165,7 +165,7 @@ async function holderIsUnlisted(run: DeployedRun): Promise<void> {
 
 export function podOf(node: SimNode): SimPod {
   const pod = hostOfNode.get(node)?.instance?.pod;
-  if (pod === undefined) throw new Error(`${node.id} is no pod`);
+  if (pod === undefined) throw new Error(`${node.id} is not a pod`);
   return pod;
 }
 

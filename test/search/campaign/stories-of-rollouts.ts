@@ -379,7 +379,7 @@ async function requireNoChange(operator: Operator, wishes: readonly Release[]): 
   const endMs = run.sim.now + run.leases(3);
   while (run.sim.now < endMs) {
     const isChanged = wishes.some((wish) => operator.isInForce(wish));
-    run.check('wishes', !isChanged, 'The mesh has taken a wish that too few voters have');
+    run.check('wishes', !isChanged, 'The mesh adopted a configuration that too few voters want');
     await run.pass(0.1, 0.1);
   }
   await requireGrant(operator, run.random.pick(assumptions.running));

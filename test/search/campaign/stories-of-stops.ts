@@ -29,8 +29,12 @@ export const storiesOfStops: Readonly<Record<string, Story>> = {
       await run.pass(1);
       first.crash();
       const { begun, ended } = counts;
-      run.check('jobs', begun === names.length, `${begun} of ${names.length} fires have begun`);
-      run.check('jobs', drain === 0 || ended === begun, `a drain has cut ${begun - ended} runs`);
+      run.check('jobs', begun === names.length, `${begun} of ${names.length} runs have begun`);
+      run.check(
+        'jobs',
+        drain === 0 || ended === begun,
+        `a drain interrupted ${begun - ended} runs`,
+      );
     },
   },
 

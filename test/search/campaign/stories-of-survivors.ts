@@ -56,7 +56,7 @@ async function streamScripts(run: DeployedRun): Promise<void> {
     busy.pause(200);
     await sim.sleep(201);
   }
-  run.check('gap', isOpen(), 'Short scripts hold a founding up for 5 s');
+  run.check('gap', isOpen(), 'Short scripts delay a bootstrap for 5 s');
   await Promise.all(started);
   await holders.judge();
 }
@@ -76,7 +76,7 @@ async function serveFounderLast(run: DeployedRun): Promise<void> {
     ]);
   };
   await run.within(1, Promise.all(nodes.map(script)));
-  run.check('gap', served[1] === run.pick('voter'), 'The founder has served itself first');
+  run.check('gap', served[1] === run.pick('voter'), 'The bootstrapping peer served itself first');
 }
 
 /** Scripts start together, and exit after their turns. One founding serves them all. */

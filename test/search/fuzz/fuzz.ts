@@ -60,5 +60,5 @@ export async function unlessRefused<Result>(
 function countOf(variable: string): number {
   const text = process.env[variable] ?? '1';
   if (/^[1-9]\d*$/.test(text)) return Number(text);
-  throw new Error(`${variable} is "${text}", but must be a whole number from 1`);
+  throw new Error(`${variable} is "${text}", but must be a positive integer`);
 }

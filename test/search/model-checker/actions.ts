@@ -84,7 +84,7 @@ function networkActions(mesh: Mesh, from: number, to: number): Action[] {
         while (network.linkEventAt(from, to) > 0) network.shift(from, to);
         mesh.deliver(from, to);
       },
-      describe: () => `${receiver} sees its link to ${sender} end, and loses the unread frames`,
+      describe: () => `${receiver} sees its link to ${sender} close, and loses the unread frames`,
     },
     {
       name: `cut ${sender}${receiver}`,
@@ -93,7 +93,7 @@ function networkActions(mesh: Mesh, from: number, to: number): Action[] {
       isDue: false,
       isPossible: () => from < to && mesh.isConnected(from, to) && mesh.isConnected(to, from),
       take: () => mesh.cut(from, to),
-      describe: () => `the connection of ${sender} and ${receiver} breaks`,
+      describe: () => `the connection between ${sender} and ${receiver} breaks`,
     },
   ];
 }
@@ -121,7 +121,7 @@ function processActions(mesh: Mesh, peer: number): Action[] {
       isDue: false,
       isPossible: mayCrash,
       take: () => mesh.crash(peer),
-      describe: () => `${id} crashes for good`,
+      describe: () => `${id} crashes permanently`,
     },
     {
       name: `restart ${id}`,

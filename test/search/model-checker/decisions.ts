@@ -54,7 +54,8 @@ export class Decisions {
       const what = `${describeConfiguration(configuration)} at epoch ${epoch}`;
       throw new Violation(`${idOf(peer)} has ${what}, ${why}`);
     };
-    if (![none, index].includes(this.#decided[epoch - 1] ?? none)) fail('but another was decided');
+    if (![none, index].includes(this.#decided[epoch - 1] ?? none))
+      fail('but a different one was decided');
     if (this.#statuses[index] !== proposed) fail('which never had a quorum');
     this.#decided[epoch - 1] = index;
   }
@@ -78,8 +79,8 @@ export class Decisions {
     if (this.#changes.length === 0) return null;
     for (const peer of this.#mesh.peers.filter((it) => this.#mesh.isRunning(it))) {
       const { call, state } = this.#mesh.coreOf(peer).snapshot.changes;
-      if (this.#canEnd(state)) return `${idOf(peer)} is in joint for ever`;
-      if (call !== null) return `the proposal of ${idOf(peer)} has no result for ever`;
+      if (this.#canEnd(state)) return `${idOf(peer)} never leaves joint consensus`;
+      if (call !== null) return `the proposal of ${idOf(peer)} never gets a result`;
     }
     return null;
   }

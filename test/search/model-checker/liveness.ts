@@ -60,9 +60,9 @@ function findLeftover(mesh: Mesh, hung: readonly number[]): string | null {
     const isDone = isUnmade || status === 'over' || (status === 'held' && hung.includes(claim));
     if (isDone || !mesh.isRunning(peer)) continue;
     const state = mesh.marks.isWaiting(claim) ? mesh.marks.stepOf(claim) : status;
-    return `${nameOf(claim)} is ${state} for ever`;
+    return `${nameOf(claim)} is ${state} forever`;
   }
   if (hung.length > 0) return null;
   const keeper = mesh.peers.find((peer) => mesh.isRunning(peer) && mesh.coreOf(peer).kept > 0);
-  return keeper === undefined ? null : `${idOf(keeper)} keeps a round or an entry for ever`;
+  return keeper === undefined ? null : `${idOf(keeper)} keeps a round or an entry forever`;
 }

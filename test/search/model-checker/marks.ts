@@ -75,7 +75,8 @@ export class Marks {
       throw new Violation(`${nameOf(claim)} ${what}`);
     };
     callers.visibleChanges += 1;
-    if (callers.statusOf(claim) !== 'held' || !this.isWaiting(claim)) fail('has a needless answer');
+    if (callers.statusOf(claim) !== 'held' || !this.isWaiting(claim))
+      fail('gets an unexpected answer');
     const isRead = this.stepOf(claim) === 'reading';
     const isShared = scope.claims[claim]?.resources[0]?.mode === 'shared';
     // No clock stands still, and no voter is full or old. But a shared reader may be unsure (14.3).

@@ -134,7 +134,7 @@ export const mutants: readonly Mutant[] = [
     prelude: [...decidedUnseen, 'acquire 1', 'propose 2', 'beat'],
     islands: 'bc',
   }),
-  mutant('accepted-against-a-promise', 'but another was decided', {
+  mutant('accepted-against-a-promise', 'but a different one was decided', {
     claims: [],
     changes: [change('a', 'c'), change('b', 'b')],
     prelude: ['propose 1', 'propose 2', 'a>c', 'c>a'],
@@ -155,14 +155,14 @@ export const mutants: readonly Mutant[] = [
     budgets: { crashes: 1 },
   }),
   // c accepts the target of a. Then b proposes another target, and crashes.
-  mutant('bound-to-an-earlier-target', 'is in joint for ever', {
+  mutant('bound-to-an-earlier-target', 'never leaves joint consensus', {
     claims: [],
     changes: [change('a', 'c'), change('b', 'bc')],
     budgets: { crashes: 1 },
     victims: 'b',
     prelude: ['propose 1', 'a>c', 'c>a', 'a>c', 'propose 2', 'settle ab', 'crash b'],
   }),
-  mutant('silent-target-is-kept', 'is in joint for ever', {
+  mutant('silent-target-is-kept', 'never leaves joint consensus', {
     ...oneToOne,
     claims: [],
     budgets: { crashes: 1 },

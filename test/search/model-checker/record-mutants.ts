@@ -60,7 +60,7 @@ export const recordMutants: readonly Mutant[] = [
     ],
     islands: 'bde',
   }),
-  mutant('old-answer-never-counts', 'is writing for ever', { ...slowWrite, knowsRecords: true }),
+  mutant('old-answer-never-counts', 'is writing forever', { ...slowWrite, knowsRecords: true }),
   loses('answer-before-the-copy', forgottenByB),
   loses('complete-after-one-copy', forgottenByB),
   loses('partial-copy-counts', { ...twoOfFive, islands: 'bc bd cd' }),

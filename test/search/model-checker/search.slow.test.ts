@@ -14,9 +14,9 @@ import type { Result } from './traverse.ts';
 
 test.each([
   ['input-before-time', 'held-and-paused', 'is valid, but was lapsed'],
-  ['inquire-said-once', 'asked-back-in-vain', 'is waiting for ever'],
-  ['given-back-outlives-the-voter', 'forgotten-while-given-back', 'is waiting for ever'],
-  ['revoked-once', 'steal-one-voter', 'is waiting for ever'],
+  ['inquire-said-once', 'asked-back-in-vain', 'is waiting forever'],
+  ['given-back-outlives-the-voter', 'forgotten-while-given-back', 'is waiting forever'],
+  ['revoked-once', 'steal-one-voter', 'is waiting forever'],
   ['stolen-without-its-holder', 'steal', 'are both valid'],
   ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
 ])('kills the mutant %s in scope %s', async (mutant, name, failure) => {
@@ -30,7 +30,7 @@ test.each([
 test('prints the path to a violation', () => {
   const claims = [claim('a', 'x', { hangs: true }), claim('a', 'x')];
   expect(search(scope('the holder hangs', { voters: 1, claims }))).toMatchObject({
-    failure: 'claim 2 is waiting for ever',
+    failure: 'claim 2 is waiting forever',
     path: [
       'acquire 1    a makes claim 1: x exclusive (wait) [claim 1 held]',
       'acquire 2    a makes claim 2: x exclusive (wait) [claim 2 waiting]',

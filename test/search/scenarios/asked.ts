@@ -47,7 +47,7 @@ export function ask(
 export async function granted(sim: Sim, asked: Asked, timeout = 60_000): Promise<Lock> {
   await sim.until(() => asked.lock !== null, { timeout, what: 'the call is granted' });
   const { lock } = asked;
-  if (lock === null) throw new Error('Cannot go on: the lock was not granted');
+  if (lock === null) throw new Error('Cannot continue: the lock was not granted');
   return lock;
 }
 

@@ -80,5 +80,5 @@ async function tryMutants(): Promise<void> {
 
 function countOf(flag: 'pairs' | 'seed'): number {
   if (/^[1-9]\d*$/.test(flags[flag] ?? '')) return Number(flags[flag]);
-  throw new Error(`--${flag} must be a whole number from 1, received ${flags[flag]}`);
+  throw new Error(`--${flag} must be a positive integer, received ${flags[flag]}`);
 }

@@ -36,7 +36,7 @@ test('a search fails if it misses a goal', () => {
 });
 
 test.each([
-  ['clear-before-listed', 'a opens beside the voter b'],
+  ['clear-before-listed', 'a opens despite the voter b'],
   ['lease-starts-from-an-old-list', 'a opens without the lock of e'],
 ])('a Kubernetes scope finds the bug %s, which 0.4.0 fixed', async (name, expected) => {
   const scopes = bootstrapMutants.find((mutant) => mutant.name === name)?.scopes ?? [];

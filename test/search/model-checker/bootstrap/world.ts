@@ -291,7 +291,7 @@ export class World {
   #open(peer: Peer): void {
     for (const other of this.peers) {
       if (other === peer || !other.has('isRunning')) continue;
-      if (other.isVoter) throw new Violation(`${peer.id} opens beside the voter ${other.id}`);
+      if (other.isVoter) throw new Violation(`${peer.id} opens despite the voter ${other.id}`);
       if (other.has('lock') && other.get('lock') !== peer.get('origin')) {
         const overlapMs = other.get('lockDeadline') - this.now;
         const isKnownGap = other.has('isOmitted') && overlapMs <= (this.scope.overlapMsMax ?? 0);
