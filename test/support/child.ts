@@ -41,7 +41,7 @@ export class Child<Orders extends Methods<Orders>, News = never> {
     this.#ended = new Promise((resolve) => {
       this.process.on('close', (code, signal) => {
         const end = signal ?? code;
-        if (end !== this.#expectedEnd) fail(new Error(`Process ${this.name} ended with ${end}`));
+        if (end !== this.#expectedEnd) fail(new Error(`Process ${this.name} exited with ${end}`));
         resolve();
       });
     });
@@ -54,7 +54,7 @@ export class Child<Orders extends Methods<Orders>, News = never> {
     const id = ++this.#lastOrder;
     this.#send({ id, order, args });
     const answer = new Promise<never>((resolve) => this.#answers.set(id, resolve));
-    return this.#inTime(`done "${order}"`, answer).finally(() => this.#answers.delete(id));
+    return this.#inTime(`finish "${order}"`, answer).finally(() => this.#answers.delete(id));
   }
 
   /** Gives an order that needs no answer. So the process may be stopped or dead. */
@@ -66,7 +66,7 @@ export class Child<Orders extends Methods<Orders>, News = never> {
   close(...args: unknown[]): Promise<void> {
     this.#expectedEnd = 0;
     this.#send({ id: null, order: 'close', args });
-    return this.#inTime('closed and ended by itself', this.#ended);
+    return this.#inTime('close and exit', this.#ended);
   }
 
   /** Ends a stopped process, too. */
@@ -82,7 +82,7 @@ export class Child<Orders extends Methods<Orders>, News = never> {
   #inTime<T>(what: string, promise: Promise<T>): Promise<T> {
     const { fail, patienceMs } = this.#options;
     if (patienceMs === Infinity) return promise;
-    const late = new Error(`Process ${this.name} has not ${what} after ${patienceMs} ms`);
+    const late = new Error(`Process ${this.name} did not ${what} within ${patienceMs} ms`);
     const watchdog = setTimeout(fail, patienceMs, late).unref();
     return promise.finally(() => clearTimeout(watchdog));
   }

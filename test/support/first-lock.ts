@@ -28,13 +28,13 @@ export function requireTurns(printed: string): void {
     .split('\n')
     .map((line) => {
       const [, time = '', pid, token] = /^(\S+) process (\d+) has token (\d+)$/.exec(line) ?? [];
-      assert.ok(pid, `This is no line of a turn: "${line}" in\n${printed}`);
+      assert.ok(pid, `Unexpected output line: "${line}" in\n${printed}`);
       return { at: Date.parse(time), pid, token: Number(token) };
     });
   assert.equal(turns.length, 3, printed);
   assert.equal(new Set(turns.map(({ pid }) => pid)).size, 3, printed);
   turns.reduce((before, turn) => {
-    assert.ok(turn.token > before.token, `The tokens do not rise:\n${printed}`);
+    assert.ok(turn.token > before.token, `The tokens do not increase:\n${printed}`);
     // The work takes a second. A slow machine only lengthens it.
     assert.ok(turn.at - before.at > 900, `Two processes worked at once:\n${printed}`);
     return turn;

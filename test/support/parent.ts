@@ -27,7 +27,7 @@ export function takeOrders(...targets: readonly object[]): void {
     const calls = targets
       .filter((target) => order in target)
       .map((target) => Reflect.apply(Reflect.get(target, order), target, args));
-    if (calls.length === 0) throw new Error(`No target has the order ${order}`);
+    if (calls.length === 0) throw new Error(`No target implements the command ${order}`);
     const [answer] = await Promise.all(calls);
     if (id !== null) report({ type: 'done', id, answer } satisfies Done);
     // The process now ends by itself, unless a closed peer has left a timer or a socket.

@@ -38,7 +38,7 @@ export function readFlags(usage = '', own: ParseArgsConfig['options'] = {}): Fla
     });
     if (values.help) printAndExit([help]);
     const missing = nodes.find((node) => !isNode(node));
-    if (missing !== undefined) throw new Error(`"${missing}" is not a Node program`);
+    if (missing !== undefined) throw new Error(`"${missing}" is not a Node executable`);
     return { ...values, nodes };
   } catch (error) {
     return refuse(`${(error as Error).message}\n${help}`);

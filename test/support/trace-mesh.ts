@@ -319,7 +319,7 @@ export class TraceMesh {
   /** Starts or restarts a peer with fixed ids. `count` has the options that are not the usual. */
   wish(id: string, ids: readonly string[], count: Setting['count']): void {
     const [first] = this.#members.values();
-    if (first === undefined) throw new Error('Cannot play trace: the mesh comes first');
+    if (first === undefined) throw new Error('Cannot play trace: the mesh must be declared first');
     const mark = first.mark === null ? null : stamp(0);
     const member = this.#members.get(id) ?? { ...first, id: peerId(id), mark, kept: undefined };
     this.#members.set(id, member);

@@ -131,21 +131,21 @@ export function describeTransport(
 }
 
 function testOpening(fixture: Fixture): void {
-  test('opens a connection, and tells the side that dialled', async () => {
+  test('opens a connection, and notifies the dialer', async () => {
     const { nearEvents, farEvents, far } = await fixture.join();
     expect(nearEvents.events).toEqual(['open']);
     expect(farEvents.events).toEqual([]);
     expect(far.remote).not.toBe('');
   });
 
-  test('says nothing before the dial has returned', () => {
+  test('emits no event before the dial has returned', () => {
     const { connection, events } = fixture.dial();
     expect(events.events).toEqual([]);
     connection.destroy('Test over');
     expect(events.events).toEqual([]);
   });
 
-  test('says why a dial failed', async () => {
+  test('reports why a dial failed', async () => {
     const { events } = fixture.dial(fixture.transports.deadUrl);
     await events.until('close');
     expect(events.events).toEqual(['close']);
@@ -153,7 +153,7 @@ function testOpening(fixture: Fixture): void {
     expect(events.code).toBe('connection-refused');
   });
 
-  test('leaves connections alone when it stops listening', async () => {
+  test('keeps connections open when it stops listening', async () => {
     const { near, farEvents } = await fixture.join();
     await fixture.listener.close();
     near.send(new Uint8Array([1]));
@@ -178,7 +178,7 @@ function testMessages(fixture: Fixture): void {
     );
   });
 
-  test('carries empty messages and the largest', async () => {
+  test('carries empty messages and messages of the maximum size', async () => {
     const { near, far, farEvents, nearEvents } = await fixture.join();
     const largest = new Uint8Array(fixture.transports.messageBytesMax).fill(7);
     near.send(new Uint8Array(0));
@@ -204,7 +204,7 @@ function testMessages(fixture: Fixture): void {
     }
   });
 
-  test('refuses a message that is too large, and names the culprit', async () => {
+  test('rejects a message that is too large, and names the side at fault', async () => {
     const { near, farEvents, nearEvents } = await fixture.join();
     near.send(new Uint8Array(fixture.transports.messageBytesMax + 1));
     await Promise.all([nearEvents.until('close'), farEvents.until('close')]);
@@ -212,7 +212,7 @@ function testMessages(fixture: Fixture): void {
     expect([nearEvents.misused, farEvents.misused]).toEqual([false, true]);
   });
 
-  test('counts what has not left, and tells when all has', async () => {
+  test('counts unsent data, and reports when it has drained', async () => {
     const { near, farEvents, nearEvents } = await fixture.join();
     expect(near.backlog).toBe(0);
     const bytes = new Uint8Array(fixture.transports.messageBytesMax);
@@ -223,7 +223,7 @@ function testMessages(fixture: Fixture): void {
     expect(near.backlog).toBe(0);
   });
 
-  test('loses what is sent before it is open', async () => {
+  test('drops what is sent before it is open', async () => {
     const { connection: near, events } = fixture.dial();
     near.send(new Uint8Array([1]));
     await events.until('open');
@@ -254,7 +254,7 @@ function testClosing(fixture: Fixture): void {
     expect(farEvents.reason).toBe('Away');
   });
 
-  test('hears nothing but the end after close', async () => {
+  test('receives only the close event after close', async () => {
     const { near, nearEvents, far, farEvents } = await fixture.join();
     near.close('Enough');
     far.send(new Uint8Array([1]));
@@ -262,7 +262,7 @@ function testClosing(fixture: Fixture): void {
     expect(nearEvents.events).toEqual(['open', 'close']);
   });
 
-  test('loses what is sent after close, without a word', async () => {
+  test('silently drops what is sent after close', async () => {
     const { near, farEvents, nearEvents } = await fixture.join();
     near.close('Enough');
     near.send(new Uint8Array([1]));
@@ -275,7 +275,7 @@ function testClosing(fixture: Fixture): void {
     expect(farEvents.events).toEqual(['close']);
   });
 
-  test('tells only the handlers attached last', async () => {
+  test('notifies only the handlers attached last', async () => {
     const { near, farEvents, far, nearEvents } = await fixture.join();
     const later = new Recorder();
     near.attach(later);

@@ -9,6 +9,6 @@ export async function until(
   msMax = 30_000,
 ): Promise<void> {
   for (const signal = AbortSignal.timeout(msMax); !(await isTrue()); await sleep(20)) {
-    assert(!signal.aborted, `Waited ${msMax} ms in vain until ${what}`);
+    assert(!signal.aborted, `Timed out after ${msMax} ms waiting until ${what}`);
   }
 }

@@ -163,7 +163,7 @@ describe('a rolling update that replaces c with d, with state files', () => {
       'no start quorum shares the desired configuration',
       /^a$/,
       hearsState('bc', otherWish),
-      /founds .*rule 16.6/,
+      /bootstraps .*rule 16.6/,
     ],
     ['a voter accepts in recovery', /^a#/, saysState(() => ({ hasAccepted: true })), /in recovery/],
     [

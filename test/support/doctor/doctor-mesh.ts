@@ -131,7 +131,7 @@ export class DoctorMesh {
         assert.equal(exitCode, faults.length === 0 ? 0 : 1);
         return faults;
       }
-      assert.ok(performance.now() < deadline, `Wanted ${inspect(wanted)}, got ${stdout}`);
+      assert.ok(performance.now() < deadline, `Expected ${inspect(wanted)}, got ${stdout}`);
       await sleep(1_000);
     }
   }

@@ -137,6 +137,6 @@ function judge(holds: readonly Hold[]): void {
     assert(!isEarly, `A lock was lost before its deadline: ${facts}`);
     if (before === undefined) continue;
     assert(before.heldAt <= hold.grantedAt, `A lock had two holders: ${facts}`);
-    assert(before.token < hold.token, `A token did not rise: ${facts}`);
+    assert(before.token < hold.token, `A token did not increase: ${facts}`);
   }
 }

@@ -48,7 +48,7 @@ export async function keepsLock(name: string, build?: string): Promise<boolean> 
   if (name.endsWith('on macOS')) machine.system = 'macOS';
   const voter = await machine.start();
   await (unprovenEnds[name] ?? assert.fail(`No case is named ${name}`))(machine);
-  await until('the link has ended', async () => (await voter.ask('state')).members === 0);
+  await until('the link has closed', async () => (await voter.ask('state')).members === 0);
   const witness = await machine.start();
   await witness.ask('hold', 'y');
   await witness.end('kill');

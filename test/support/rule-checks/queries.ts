@@ -175,7 +175,7 @@ export class Queries extends Checker {
     if (missing.length > 0) this.violate(`${who} counts ${missing.join(', ')} as answered`);
     if (!isInTime) return;
     const blamed = unanswered.filter((voter) => !silent.has(voter));
-    if (blamed.length > 0) this.violate(`${who} counts ${blamed.join(', ')} as silent`);
+    if (blamed.length > 0) this.violate(`${who} counts ${blamed.join(', ')} as unresponsive`);
   }
 }
 

@@ -29,7 +29,7 @@ export function whyUnsettled(core: CoreView): string | null {
   if (sides.some(({ quorum, voters }) => quorum === 1 && voters.length > 1)) {
     return 'its vote alone decides, and no other peer knows its tokens';
   }
-  if (!core.isVoter || core.hasChangedRole) return 'it was no voter for a part of its recovery';
+  if (!core.isVoter || core.hasChangedRole) return 'it was not a voter for part of its recovery';
   const unsettled = core.mesh.voters.filter((id) => id !== peer && !core.settled.has(id));
   return unsettled.length === 0 ? null : `no SETTLED from ${unsettled.join(' ')}`;
 }

@@ -70,7 +70,10 @@ async function deploy(service: Service): Promise<void> {
     const old = service.logbook.running();
     appendFileSync('server.mjs', '// A new release\n');
     await sh(command);
-    assert(!service.logbook.running().some((it) => old.includes(it)), 'An old container runs');
+    assert(
+      !service.logbook.running().some((it) => old.includes(it)),
+      'An old container is still running',
+    );
   };
   const lastRun = async (): Promise<unknown> =>
     JSON.parse(await sh(`${cli} jobs once --json`)).jobs;

@@ -39,7 +39,10 @@ export async function checkInstances(host: Host, node: string): Promise<void> {
   const end = () => shell.kill('SIGKILL');
   await withCleanUp(end, async () => {
     try {
-      await until('an instance ends', () => notes().includes(' ends\n') || shell.exitCode !== null);
+      await until(
+        'an instance finishes',
+        () => notes().includes(' ends\n') || shell.exitCode !== null,
+      );
       checkNotes(notes());
       for (const id of ['a', 'b'])
         assert.ok(existsSync(join(folder, `${id}.state`)), 'No state file');
@@ -64,7 +67,7 @@ function isolate(script: string): string[] {
 function checkNotes(notes: string): void {
   const find = (pattern: string) => [...notes.matchAll(new RegExp(`^${pattern}`, 'gm'))];
   assert.ok(find('. fails').length === 0, 'A step has failed');
-  assert.ok(find('b ends').length === 1, 'The host has ended too early');
+  assert.ok(find('b ends').length === 1, 'The host has exited too early');
   assert.equal(find('. imports the plugin').length, 4, 'An import is missing');
   for (const [lock, turns] of Object.entries({ 'folder-a': 6, 'folder-b': 6, tcp: 4 })) {
     const steps = find(`(. (takes|leaves)) ${lock}`).map(([, step]) => `${step};`);
@@ -72,9 +75,9 @@ function checkNotes(notes: string): void {
     assert.match(steps.join(''), inTurns, `The turns of "${lock}" overlap, or one is missing`);
     const tokens = find(`. takes ${lock} (.*)`).map(([, token]) => Number(token));
     const rise = tokens.every((token, at) => token > (tokens[at - 1] ?? 0));
-    assert.ok(rise, `The tokens of "${lock}" do not rise`);
+    assert.ok(rise, `The tokens of "${lock}" do not increase`);
     const results = find(`. shares ${lock} (.*)`).map(([, result]) => result);
     assert.match(results.join(), /^(8000 of [ab]),\1$/, 'The instances share no result');
-    assert.equal(find(`. runs ${lock} .*`).length, 1, 'The scheduled job has not run once');
+    assert.equal(find(`. runs ${lock} .*`).length, 1, 'The scheduled job did not run exactly once');
   }
 }

@@ -134,7 +134,7 @@ function useTools(): void {
 const cases = [
   { name: 'a clone packs, and installs by its Git URL', use: useClone },
   { name: "README's lines install a tarball, and its program runs", use: useTarball },
-  { name: 'the demo, test runners, compilers and bundlers take the package', use: useTools },
+  { name: 'the demo, test runners, compilers and bundlers accept the package', use: useTools },
 ];
 const flags = readFlags('[NODE…]');
 const nodes =

@@ -52,7 +52,7 @@ export class Call {
     };
     const limitMs = timeout === undefined ? setup.patienceMs : timeout + setup.patienceMs / 4;
     const watchdog = setTimeout(() => {
-      assert.fail(`A call for ${JSON.stringify(names)} has not ended after ${limitMs} ms`);
+      assert.fail(`A call for ${JSON.stringify(names)} has not settled after ${limitMs} ms`);
     }, limitMs);
     try {
       const value = await answer;

@@ -32,21 +32,21 @@ Usage: npm run test:faults -- [FLAG…] [NODE…]
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
                   ordinary-day: deploys, pauses and NAT, which must not stop the mesh
-                  set-ups: mounts, addresses and names that could give a second mesh
+                  set-ups: mounts, addresses and names that could cause a split brain
                   kubernetes: the Deployments of examples/deploy, with a real control plane
                   crowd: 200 instances with discover, which start at once
                   soak: instances come and go, and memory must stay flat
   --seconds N     how long the callers work (random: 60, kinds: 4, soak: 1800)
-  --seed N        draws the faults and the calls (by chance)
+  --seed N        seeds the faults and the calls (default: random)
   --list          prints the names of the cases of the suite
   --only TEXT     runs the cases whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
-  --trace FOLDER  where real peers without discover record their steps, for lockmesh trace
-  NODE            up to five Node programs, which the processes take in turn
+  --trace DIR     where real peers without discover record their steps, for lockmesh trace
+  NODE            up to five Node executables, which the processes use in turn
 
-The suites from discovery to crowd make network namespaces, so they need root on Linux.`;
+The suites from discovery to crowd create network namespaces, so they need root on Linux.`;
 
 const options = {
   ...selectionFlags,
@@ -84,8 +84,8 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
   const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
   const secondsText = values.seconds ?? { kinds: '4', soak: '1800' }[suite] ?? '60';
   const seconds = wholeNumber('--seconds', secondsText, [1, suite === 'soak' ? 7_200 : 600]);
-  assert(nodes.length <= 5, `Give at most five Node programs, received ${nodes.length}`);
-  for (const node of nodes) assert(isNode(node), `"${node}" is not a Node program`);
+  assert(nodes.length <= 5, `Give at most five Node executables, received ${nodes.length}`);
+  for (const node of nodes) assert(isNode(node), `"${node}" is not a Node executable`);
   const discovers = /^(discovery|ordinary-day|set-ups|kubernetes|crowd|soak)$/.test(suite);
   assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
   const real = (each: MeshCase): Case => {

@@ -20,14 +20,14 @@ export const manyJobs: MeshCase = {
       assert.equal(new Set(ran).size, count, `Jobs were lost in ${what}`);
       assert.equal(ran.length, count, `Jobs ran twice in ${what}`);
     };
-    await fire('the first fire', 0);
-    await fire('the second fire', 1);
+    await fire('the first occurrence', 0);
+    await fire('the second occurrence', 1);
     const restart = (name: string) => mesh.close(name).then(() => mesh.start(name));
-    await Promise.all([fire('a fire while c restarts', 2, ['a', 'b']), restart('c')]);
+    await Promise.all([fire('an occurrence while c restarts', 2, ['a', 'b']), restart('c')]);
     await restart('b');
     await restart('a');
     const late = { what: 'a late call after all restarts', due: first + 2_000, names: ['a'] };
-    assert.equal((await runsOf(mesh, late)).length, 0, 'The restarts have lost records');
+    assert.equal((await runsOf(mesh, late)).length, 0, 'Job records were lost during the restarts');
     assert.deepEqual(mesh.record.incidents, []);
   },
 };

@@ -208,7 +208,10 @@ export class Mesh {
   async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
     const deadline = performance.now() + this.#patienceMs;
     while (!(await condition())) {
-      assert(performance.now() < deadline, `Waited ${this.#patienceMs} ms in vain until ${what}`);
+      assert(
+        performance.now() < deadline,
+        `Timed out after ${this.#patienceMs} ms waiting until ${what}`,
+      );
       await sleep(20);
     }
   }

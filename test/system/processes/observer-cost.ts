@@ -14,12 +14,14 @@ const verdict = await Mesh.run({ options: { lease: 10_000 }, isDirect: true }, a
     (await Promise.all(mesh.voters.map((id) => mesh.tell(id, 'cpuMs')))).flat();
   const ways: Record<string, () => Promise<unknown>> = {
     'warm-up': () => poll(100),
-    'no question': () => sleep(1_000),
+    'no queries': () => sleep(1_000),
     'each second, 100 listed': () => Promise.all([poll(100), sleep(1_000)]),
     'each second, 10,000 listed': () => Promise.all([poll(10_000), sleep(1_000)]),
     'without a pause, 100 listed': () => poll(100),
   };
-  console.log(`${(await observer.locks()).total} locks. a is asked, b holds. Percent of one core:`);
+  console.log(
+    `${(await observer.locks()).total} locks. a is queried, b holds. Percent of one core:`,
+  );
   for (const [name, way] of Object.entries(ways)) {
     const before = await used();
     const startedMs = performance.now();

@@ -104,7 +104,7 @@ export function randomFaults(seconds: number, seed: number): MeshCase {
       const heldThrough = mesh.record.judgeLosses(mesh);
       if (seconds < 2 * Object.keys(faults).length) return;
       const hasLoss = mesh.record.incidents.some((what) => what.includes('lost its home lock'));
-      assert(hasLoss, 'No fault has cost a holder its lock');
+      assert(hasLoss, 'No fault caused a lost lock');
       assert(heldThrough > 0, 'No lock was held through a fault');
     },
   };

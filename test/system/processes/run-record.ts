@@ -100,7 +100,9 @@ export class RunRecord implements Timeline {
       console.log(`${kind.padEnd(18)} ${longestWaitMs.toFixed().padStart(9)} ms   ${counts}`);
     }
     const { accepted, refused } = this.#writes;
-    console.log(`\nThe fenced table accepted ${accepted} writes, and refused ${refused} as stale.`);
+    console.log(
+      `\nThe fenced table accepted ${accepted} writes, and rejected ${refused} as stale.`,
+    );
   }
 
   /** @returns a summary @throws {Error} unless `checkHistory` proves the history legal */

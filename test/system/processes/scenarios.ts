@@ -55,7 +55,7 @@ export const scenarios: readonly MeshCase[] = [
   loses('is cut off', (mesh) => mesh.network.silence(around('a'))),
   loses('cannot send', (mesh) => mesh.network.silence((from) => from === 'a')),
   {
-    name: 'a holder that closes hands over without a wait for its lease, and its process ends',
+    name: 'a holder that closes hands over without waiting for its lease, and its process exits',
     options: { lease: 600_000 },
     run: async (mesh) => {
       await mesh.tell('a', 'take', 'x');
@@ -63,7 +63,7 @@ export const scenarios: readonly MeshCase[] = [
     },
   },
   {
-    name: 'tokens rise after all voters crash, and two return with their clocks set back',
+    name: 'tokens increase after all voters crash, and two return with their clocks set back',
     options,
     hasStateFiles: true,
     run: async (mesh) => {
@@ -102,7 +102,7 @@ export const scenarios: readonly MeshCase[] = [
     },
   },
   {
-    name: 'node-cron runs each fire once, on clocks that are two seconds apart',
+    name: 'node-cron runs each occurrence once, on clocks that are two seconds apart',
     options: { lease: 10_000 },
     start: (name) => ({ clockOffsetMs: { a: -1_100, b: 900 }[name] ?? 0 }),
     run: async (mesh) => {
@@ -110,7 +110,9 @@ export const scenarios: readonly MeshCase[] = [
       const first = Math.ceil(Date.now() / 1_000) + 1;
       // When the fastest clock has had all six fires, the slowest has had the first four.
       const due = [0, 1, 2, 3, 4, 5].flatMap((n) => namedJobs.map((job) => `${job} ${first + n}`));
-      await mesh.until('all fires ran', () => due.every((key) => mesh.record.fires.includes(key)));
+      await mesh.until('all occurrences ran', () =>
+        due.every((key) => mesh.record.fires.includes(key)),
+      );
       requireSingleFires(mesh);
     },
   },
@@ -163,7 +165,7 @@ function keeps(what: string, [holder, waiter]: [string, string], fault: MeshCase
 /** @param fault hits the holder `a`, and returns a function that ends the fault */
 function loses(what: string, fault: (mesh: Mesh) => () => void): MeshCase {
   return {
-    name: `a holder that ${what} loses its lock, and the table refuses its late write`,
+    name: `a holder that ${what} loses its lock, and the table rejects its late write`,
     options,
     run: async (mesh) => {
       await mesh.tell('a', 'take', 'x');
@@ -182,5 +184,5 @@ function loses(what: string, fault: (mesh: Mesh) => () => void): MeshCase {
 
 export function requireSingleFires({ record: { fires } }: Mesh): void {
   const repeated = fires.filter((key, at) => fires.indexOf(key) !== at);
-  assert(repeated.length === 0, `These fires ran twice: ${repeated.join(', ')}`);
+  assert(repeated.length === 0, `These occurrences ran twice: ${repeated.join(', ')}`);
 }

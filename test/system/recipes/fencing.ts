@@ -82,7 +82,7 @@ async function protectsRow(query: Query, mark: Fenced, write: Fenced): Promise<v
   await query("INSERT INTO invoices VALUES (1, 'open')");
   await query(sqlAfter('### PostgreSQL').join(''));
   for (const token of [older, older, newer]) assert(await mark(query, token));
-  assert(!(await write(query, older)), 'A stale holder has written');
+  assert(!(await write(query, older)), 'A stale holder was able to write');
   assert(!(await mark(query, older)), 'A stale holder has marked the row');
   assert(await write(query, newer));
 }

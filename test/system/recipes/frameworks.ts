@@ -145,7 +145,7 @@ export async function serveAndStop(recipes: Recipes, server: Server & Expected):
       return (await fetch(origin, { method: 'HEAD' }).catch(() => null)) === null;
     });
     assert((await endPayment()) > Math.max(...tokens));
-    await until('the process ends', () => (child.exitCode ?? child.signalCode) !== null);
+    await until('the process exits', () => (child.exitCode ?? child.signalCode) !== null);
     assert.equal(child.exitCode ?? child.signalCode, server.end);
     // Only after `close()` is this the last line. A peer that joins a mesh also writes one.
     const { type, error } = JSON.parse(recipes.read(trace).trimEnd().split('\n').at(-1) ?? '');

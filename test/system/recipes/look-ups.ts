@@ -41,7 +41,7 @@ async function lookUpBesideDeadNames(): Promise<void> {
     const began = performance.now();
     assert.equal((await lookup('app.test')).address, '127.0.0.1');
     const tookMs = performance.now() - began;
-    assert.ok(tookMs < lookUpMsMax, `A look-up of the application took ${tookMs} ms`);
+    assert.ok(tookMs < lookUpMsMax, `A DNS lookup by the application took ${tookMs} ms`);
   }
   await peer.close();
 }

@@ -28,31 +28,36 @@ import { underSystemd } from './systemd.ts';
 
 const cases = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
-  'PM2 reloads its recipe with a folder': reloadInFolder,
+  'PM2 reloads its recipe in single-host mode': reloadInFolder,
   'PM2 forgets no run in a reload of one instance, or of slow ones': keepRunsInFolder,
   'PM2 scales that recipe, and restarts killed instances': scaleInFolder,
   'PM2 reloads a cluster, runs the voters of its recipe, and gives them a new secret': underPm2,
   'the manifests fit the schema of Kubernetes, and their pods start and update':
     asRoot(onKubernetes),
   'the fixed voters of Compose survive a new secret and a lost disk': withCompose,
-  'the recipe for Fastify takes locks, and finishes its requests at a stop': inFastify,
+  'the recipe for Fastify takes locks, and finishes its requests on shutdown': inFastify,
   'the recipe for Express does the same': inExpress,
-  'the recipe for NestJS does the same, runs a job once, and ends its test': () => inNest('module'),
+  'the recipe for NestJS does the same, runs a job once, and finishes its test': () =>
+    inNest('module'),
   'NestJS as CommonJS does the same': () => inNest('commonjs'),
-  'a job of several steps completes through reloads, a kill, a pause and full stops': completeRuns,
+  'a job of several steps completes through reloads, a kill, a pause and full shutdowns':
+    completeRuns,
   'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,
-  'the snippets for schedulers run each fire once, through an update and a crash': withSchedulers,
+  'the snippets for schedulers run each occurrence once, through an update and a crash':
+    withSchedulers,
   'the recipes for umzug, tokens, tus, verrou and a move from Redis work': withLibraries,
-  'the SQL for PostgreSQL refuses a stale holder, and outlasts a silent one': fenceInPostgres,
+  'the SQL for PostgreSQL rejects a stale holder, and outlasts an unresponsive one':
+    fenceInPostgres,
   'the SQL for MySQL does the same on MariaDB': fenceInMariaDb,
   'knex migrates after a crash only if its own lock is freed': knexAfterCrash,
-  'the recipe for S3 refuses a stale holder, and repeats a write after a conflict': withS3,
+  'the recipe for S3 rejects a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
   ...pageCases,
-  'the page asks for its password behind a proxy on loopback': pageBehindNginx,
+  'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its units': underSystemd,
-  'dead names hold up no look-up, and a slow address is reached': () => withNameServer('look-ups'),
+  'unresolvable names delay no DNS lookup, and a slow address is reached': () =>
+    withNameServer('look-ups'),
   'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
 } as const;
 

@@ -149,7 +149,7 @@ async function meetRun(recipes: Recipes, fault: Fault): Promise<void> {
   const first = nextDue();
   const isMet = () => notesOf(recipes, fault).length > before;
   await until('a run is due', () => isMet() || Date.now() > first);
-  await until(`${fault} meets a run`, isMet);
+  await until(`${fault} hits a run`, isMet);
   const { due, pid } = notesOf(recipes, fault)[before] ?? assert.fail();
   if (fault === 'reload') await recipes.run(pm2, 'reload', 'billing');
   const { attempt } = await noted(recipes, 'completed', due).finally(() => {

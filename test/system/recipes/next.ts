@@ -114,7 +114,7 @@ async function inDev(recipes: Recipes, env: Environment): Promise<void> {
       assert.equal(await peerOf(origin, 'second'), id, 'The reload has started another peer');
     });
   } finally {
-    await until('next dev ends', () => (child.exitCode ?? child.signalCode) !== null);
+    await until('next dev exits', () => (child.exitCode ?? child.signalCode) !== null);
   }
 }
 

@@ -8,12 +8,13 @@ import type { Site } from '../../support/site.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
 
 export const pageCases: Readonly<Record<string, () => Promise<void>>> = {
-  'the page shows a stuck lock, its hand-over and a lost quorum': () => inChromium(inAnIncident),
-  'the page works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
-  'the page shows markup and control characters as text': () => inChromium(withOddNames),
-  'the page shows the last runs of 300 jobs, and finds one': () => inChromium(withJobs),
-  'the page shows the attempt and the error of a schedule': () => inChromium(withSchedules),
-  'the page stays small with 10,000 locks and 50 members': () => inChromium(atScale),
+  'the dashboard shows a stuck lock, its hand-over and a lost quorum': () =>
+    inChromium(inAnIncident),
+  'the dashboard works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
+  'the dashboard shows markup and control characters as text': () => inChromium(withOddNames),
+  'the dashboard shows the last runs of 300 jobs, and finds one': () => inChromium(withJobs),
+  'the dashboard shows the attempt and the error of a schedule': () => inChromium(withSchedules),
+  'the dashboard stays small with 10,000 locks and 50 members': () => inChromium(atScale),
 };
 
 /** The call ends when its peer closes. */

@@ -90,8 +90,8 @@ export function libraryExample(file: string): string {
 
 /** Sends SIGTERM. The process must end by itself, with 0. */
 export async function terminate(child: ChildProcess): Promise<void> {
-  assert.ok(child.kill('SIGTERM'), 'The process ended before SIGTERM');
-  await until('the process ends', () => (child.exitCode ?? child.signalCode) !== null);
+  assert.ok(child.kill('SIGTERM'), 'The process exited before SIGTERM');
+  await until('the process exits', () => (child.exitCode ?? child.signalCode) !== null);
   assert.equal(child.exitCode, 0);
 }
 

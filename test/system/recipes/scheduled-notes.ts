@@ -43,7 +43,11 @@ export function ofType<T extends Note['type']>(
 /** @returns a line for each scheduler */
 export function judge(notes: readonly Note[]): string[] {
   const lines = [...schedulers.map((it) => judgeFires(notes, it)), judgeInterval(notes)];
-  assert.equal(ofType(notes, 'old fire').length, 1, 'A new instance has repeated an old fire');
+  assert.equal(
+    ofType(notes, 'old fire').length,
+    1,
+    'A new instance has repeated an old occurrence',
+  );
   const tokens = ofType(notes, 'token').map(({ token }) => token);
   const refreshed = ofType(notes, 'refresh').map(({ instance }) => `the token of ${instance}`);
   assert.equal(refreshed.length, 1, `runOnce ran its work ${refreshed.length} times`);
@@ -60,16 +64,19 @@ function judgeFires(notes: readonly Note[], scheduler: (typeof schedulers)[numbe
   const lost = due.filter(
     (fire) => (isTimed ? fire !== crash : fire < crash) && !ran.includes(fire),
   );
-  assert(lost.length <= (isTimed ? 0 : 1), `The update has cost ${title} the fires ${lost}`);
+  assert(
+    lost.length <= (isTimed ? 0 : 1),
+    `${title} missed these occurrences during the update: ${lost}`,
+  );
   // Calls without a time that wait behind the crashed winner may trade their runs (rule 15.10).
   const named = ran.filter((fire) => isTimed || fire < crash);
   const twice = named.filter((fire, at) => named.indexOf(fire) !== at);
-  assert.deepEqual(twice, [], `${title} ran fires twice`);
+  assert.deepEqual(twice, [], `${title} ran occurrences twice`);
   const missing = due.length - lost.length - ran.length;
-  assert(missing >= 0, `${title} ran ${-missing} fires twice after the crash`);
+  assert(missing >= 0, `${title} ran ${-missing} occurrences twice after the crash`);
   // The crashed instance may have recorded one fire whose work had not started.
-  assert(missing <= 1, `The crash has cost ${title} ${missing} fires`);
-  return `${title}: ${ran.length} runs. The update cost ${lost.length} fires, the crash ${missing}`;
+  assert(missing <= 1, `${title} missed ${missing} occurrences because of the crash`);
+  return `${title}: ${ran.length} runs. Missed: ${lost.length} (update), ${missing} (crash)`;
 }
 
 /** Each instance has its own phase, so only the number of runs can be judged. */

@@ -71,8 +71,8 @@ async function play(rivals: Rivals, founding: Founding, library: string): Promis
   await until('each lost lock has its next grant', async () => {
     return losers.every(({ home }) => survivors.every((rival) => holdOf(rival, home)));
   });
-  const title = `${peers.join(', ')}${killsFounder ? ', whose founder is killed' : ''}`;
-  console.log(`${losers.length} locks lost in a founding of ${title}`);
+  const title = `${peers.join(', ')}${killsFounder ? ', whose bootstrapping peer is killed' : ''}`;
+  console.log(`${losers.length} locks lost in a bootstrap of ${title}`);
   if (keepsLocks) assert.equal(losers.length, 0, 'Every survivor must keep its lock');
 }
 
@@ -86,7 +86,13 @@ async function killFounder(
     return foundedAt !== null && foundedAt !== oldMesh && joiner.sight.foundedAt === foundedAt;
   });
   await kill([founder]);
-  assert.equal(old.sight.foundedAt, oldMesh, 'The founder must end before it can open');
+  assert.equal(
+    old.sight.foundedAt,
+    oldMesh,
+    'The bootstrapping peer must exit before it can open the mesh',
+  );
   assert.equal(holdOf(joiner, joiner.home)?.lostAt, null, 'The holder must carry its lock');
-  await until('the old peer has founded', async () => joiner.sight.voters.includes(old.sight.id));
+  await until('the old peer has bootstrapped', async () =>
+    joiner.sight.voters.includes(old.sight.id),
+  );
 }

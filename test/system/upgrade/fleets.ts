@@ -57,11 +57,11 @@ async function found(fleet: Fleet, older: Version, younger: Version): Promise<vo
   const formsAround = async (pid: number): Promise<void> => {
     await logbook.settled(2);
     await logbook.working();
-    assert.equal(logbook.voters()[0]?.pid, pid, 'The older process must found');
+    assert.equal(logbook.voters()[0]?.pid, pid, 'The older process must bootstrap the mesh');
   };
-  await logbook.runStep(`${older.name} founds`, 'some locks', () => formsAround(founder.pid));
+  await logbook.runStep(`${older.name} bootstraps`, 'some locks', () => formsAround(founder.pid));
   // No lock can be carried, because this `discoveryDelay` lasts a whole lease.
-  await logbook.runStep(`${younger.name} founds after a crash`, 'the mesh', async () => {
+  await logbook.runStep(`${younger.name} bootstraps after a crash`, 'the mesh', async () => {
     fleet.library = older.library;
     await fleet.restartVoter();
     await formsAround(follower.pid);

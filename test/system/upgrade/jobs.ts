@@ -35,13 +35,13 @@ export async function requireJobs(release: string, today: string): Promise<strin
     const seconds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
     for (const job of namedJobs) {
       const lost = seconds.filter((second) => !secondsOf(mesh, job).includes(second));
-      assert.deepEqual(lost, [], `The job "${job}" has lost fires`);
+      assert.deepEqual(lost, [], `The job "${job}" missed scheduled runs`);
     }
     // An old peer that has closed blocks all fires without a time for a lease (rule 15.8).
     const runs = secondsOf(mesh, 'frequent').filter((second) => seconds.includes(second)).length;
-    assert(runs <= seconds.length, `A job without a time ran ${runs} times`);
-    assert(secondsOf(mesh, 'rare').length >= 2, 'The rare job without a time has stopped');
-    summary = `no fire ran twice in ${seconds.length} s. The job without a time ran ${runs} times`;
+    assert(runs <= seconds.length, `A job without a due time ran ${runs} times`);
+    assert(secondsOf(mesh, 'rare').length >= 2, 'The rare job without a due time has stopped');
+    summary = `no duplicates in ${seconds.length} s. The job without a due time ran ${runs} times`;
   });
   return summary;
 }

@@ -66,7 +66,10 @@ async function play(kill: Kill, library: string): Promise<void> {
   const [x] = await Promise.all([waiter.ask('hold', 'x'), holder.end('kill')]);
   const tookMs = performance.now() - killedAt;
   console.log(`${tookMs.toFixed()} ms after a kill of peer ${killed + 1} of ${peers.join(', ')}`);
-  assert(waits === 'a lease' ? tookMs > 0.75 * lease : tookMs < 1_000, `It must take ${waits}`);
+  assert(
+    waits === 'a lease' ? tookMs > 0.75 * lease : tookMs < 1_000,
+    `The takeover must take ${waits}`,
+  );
   assert(x > token, 'The token must increase');
 
   // A process of the release replaces the killed one, and gets no lock that the survivor holds.

@@ -71,21 +71,24 @@ function addCases(release: Release): void {
     // The short form, which runs for each change. A whole round trip passes through the same mix.
     if (release === releases.at(-1)) {
       add('half of its peers are upgraded and rolled back', async (old) => {
-        await requireRoundTrip(old, await ways['a folder'](), ['a', 'b']);
+        await requireRoundTrip(old, await ways['a directory'](), ['a', 'b']);
       });
     }
-    for (const [where, isInFolder] of Object.entries({ 'by DNS': false, 'in a folder': true })) {
+    for (const [where, isInFolder] of Object.entries({
+      'by DNS': false,
+      'in single-host mode': true,
+    })) {
       cases[`${release.commit}: small fleets ${where}`] = asRoot(async () => {
         await requireFleets(await built(release), isInFolder);
       });
     }
     // The last release that saves no runs.
-    if (release.commit === 'ff235ef4') add('saved runs work beside its peers', requireSavedRuns);
+    if (release.commit === 'ff235ef4') add('saved runs work alongside its peers', requireSavedRuns);
     if (release.canSaveRuns) add('saved runs are read by either version', requireSharedRuns);
-    add('kills of either version in a folder', requireKills);
-    add('foundings of either version in a folder', requireFoundings);
+    add('kills of either version in single-host mode', requireKills);
+    add('foundings of either version in single-host mode', requireFoundings);
     add('stalled bootstraps of either version on a single host', requireStalledBootstraps);
-    add("its programs fit today's types", requireTypes);
+    add('its programs compile with the current types', requireTypes);
     return;
   }
   add('its peers are replaced while they work', async (old) => {
@@ -97,7 +100,7 @@ function addCases(release: Release): void {
     console.log(await requireJobs(startOf(old).lockmesh, startOf(today).lockmesh));
   });
   if (!release.canReport) add('doctor says it cannot report', ({ entry }) => requireDoctor(entry));
-  add("its programs work with today's code", requirePrograms);
+  add('its programs work with the current code', requirePrograms);
 }
 
 function built(release: Release): Promise<BuiltRelease> {
@@ -128,11 +131,13 @@ async function upgrade(mesh: Mesh, release: Version, others: readonly Version[])
   // The release reads a state file of today. With the other release, three versions run at once.
   await replace('b', release);
   await requireSemaphore(mesh, 'b', 'a');
-  console.log(`ok: peers of ${release.commit} and of today share a semaphore`);
+  console.log(`ok: peers of ${release.commit} and of the current version share a semaphore`);
   for (const other of others) await replace('c', other);
 
   // Only the state files keep the tokens rising.
-  console.log('All are killed, and start as today with clocks set back by 10 minutes');
+  console.log(
+    'All peers are killed, and restart on the current version with clocks set back by 10 minutes',
+  );
   await Promise.all(mesh.names.map((name) => mesh.kill(name)));
   const setBack = { ...startOf(today), clockOffsetMs: -600_000 };
   await Promise.all(mesh.names.map((name) => mesh.start(name, setBack)));

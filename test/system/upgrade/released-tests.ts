@@ -38,7 +38,10 @@ export async function checkTests(
   const isChosen = (path: string): boolean => parts.some((part) => path.includes(part));
   const folder = await unpack(release);
   const tests = publicTests(folder);
-  assert(tests.size > 0, `Found no test of ${release.commit} that imports only entries`);
+  assert(
+    tests.size > 0,
+    `Found no test of ${release.commit} that imports only public entry points`,
+  );
   const examples = sourcesIn(folder, 'examples');
   const files = [...tests.keys()].filter(isChosen);
   replacePackage(folder);
@@ -126,7 +129,7 @@ async function confirm(
   const doubtful = results.filter((result) => {
     return result.errors.length > 0 && result.name !== '' && !differing.includes(result);
   });
-  for (const { file, name } of doubtful) console.log(`Failed, and runs again: ${file}: ${name}`);
+  for (const { file, name } of doubtful) console.log(`Failed, retrying: ${file}: ${name}`);
   const again = await runAgain(folder, doubtful, '--maxWorkers=1', '--maxConcurrency=1');
   return [...results.filter((result) => !doubtful.includes(result)), ...again];
 }

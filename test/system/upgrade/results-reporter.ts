@@ -22,7 +22,7 @@ export default class ResultsReporter implements Reporter {
         const result = test.result();
         if (result.state === 'passed') add(file, test.name, []);
         if (result.state === 'failed') add(file, test.name, result.errors);
-        if (result.state === 'pending') add(file, test.name, [{ message: 'It did not end.' }]);
+        if (result.state === 'pending') add(file, test.name, [{ message: 'It did not finish.' }]);
       }
     }
     if (unhandled.length > 0) add('Unhandled errors', '', unhandled);

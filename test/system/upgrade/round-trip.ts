@@ -31,13 +31,13 @@ const allMembers = { voters: [], members: names };
 const unset = { id: undefined, members: undefined, voters: undefined };
 
 export const ways: Readonly<
-  Record<'fixed voters' | 'a folder' | 'a function', () => Promise<Way>>
+  Record<'fixed voters' | 'a directory' | 'a function', () => Promise<Way>>
 > = {
   'fixed voters': async () => ({
     plan: { members: ['d'], hasStateFiles: true, isDirect: true },
     start: (_, lockmesh) => ({ lockmesh }),
   }),
-  'a folder': async () => {
+  'a directory': async () => {
     const options = { ...unset, discover: join(temporaryFolder(), 'locks'), secret: undefined };
     return { plan: allMembers, start: (_, lockmesh) => ({ lockmesh, options }) };
   },
@@ -85,7 +85,7 @@ async function roundTrip(
       await mesh.close(name, lease);
       await mesh.start(name, way.start(name, library));
       await work(mesh, name);
-      assert.equal(await settle(mesh), foundedAt, 'A new mesh was founded');
+      assert.equal(await settle(mesh), foundedAt, 'A new mesh was bootstrapped');
       await requireRecords(mesh, dues);
       await requireHeld(mesh);
     }
@@ -116,10 +116,10 @@ async function settle(mesh: Mesh): Promise<unknown> {
 /** No process runs a fire of `dues` again. A new fire runs once, and is added to `dues`. */
 async function requireRecords(mesh: Mesh, dues: number[]): Promise<void> {
   const fire = async (due: number) => (await mesh.tellAll('fireMany', jobs, due)).flat().sort();
-  for (const due of dues) assert.deepEqual(await fire(due), [], 'A fire ran again');
+  for (const due of dues) assert.deepEqual(await fire(due), [], 'An occurrence ran again');
   // The gaps are irregular, so a record needs more than a period.
   const due = (dues.at(-1) ?? Date.now() - 600_000) + 1_000 * dues.length;
-  assert.deepEqual(await fire(due), [...Array(jobs).keys()], 'A new fire did not run once');
+  assert.deepEqual(await fire(due), [...Array(jobs).keys()], 'A new occurrence did not run once');
   dues.push(due);
 }
 

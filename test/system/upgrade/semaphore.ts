@@ -13,7 +13,7 @@ export async function requireSemaphore(mesh: Mesh, old: string, today: string): 
   const requireFull = async (slots: readonly number[]): Promise<void> => {
     assert.deepEqual(slots.toSorted(byValue), [...slots.keys()]);
     for (const name of [old, today]) {
-      assert(!(await mesh.tell(name, 'hasFreePermit', few)), `${name} gets a permit too many`);
+      assert(!(await mesh.tell(name, 'hasFreePermit', few)), `${name} gets one permit too many`);
     }
   };
   /** The calls of `taker` wait until `giver` releases its permits. */

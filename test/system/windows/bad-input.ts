@@ -14,7 +14,7 @@ import type { MachineCases } from './ends.ts';
 const { openSync } = fs;
 
 export const badInput: MachineCases = {
-  async 'a path without a drive, a missing drive and a file are refused'({ folder }) {
+  async 'a path without a drive, a missing drive and a file are rejected'({ folder }) {
     await refuses(folder.slice(2), /drive.*~\//);
     await refuses(folder.slice(2).replaceAll('\\', '/'), /drive.*~\//);
     // Windows keeps B: for a second floppy disk.
@@ -23,7 +23,7 @@ export const badInput: MachineCases = {
     await refuses(join(folder, 'file/locks'), /or part of it, is a file\. Choose/);
   },
 
-  async 'a network drive, a disk that ignores the flag and a read-only folder are refused'({
+  async 'a network drive, a disk that ignores the flag and a read-only directory are rejected'({
     folder,
   }) {
     const network = /is on a network drive.* Choose a directory on a local disk/;

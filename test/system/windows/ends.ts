@@ -15,7 +15,7 @@ import { until } from '../../support/until.ts';
 
 export type MachineCases = Readonly<Record<string, (machine: Machine) => Promise<void>>>;
 
-export const secondMesh = 'A peer has founded a second mesh';
+export const secondMesh = 'Split brain: a peer bootstrapped a separate mesh';
 
 export const ends: MachineCases = {
   async 'the kill of a member, and of the only voter, frees its lock'(machine) {
@@ -109,11 +109,11 @@ async function blockVoter(machine: Machine, how?: 'without its pipe'): Promise<v
   };
   member.tell('hold', 'x');
   voter.tell('pause', how);
-  await until('the voter is silent', isSilent);
+  await until('the voter is unresponsive', isSilent);
   // A blocked process accepts only four dials.
   for (let left = 4; left > 0; left--) connect(pipeOf(file)).on('error', () => {});
   await sleep(2_000); // time for a wrong founding
-  await until('the voter is still silent', isSilent);
+  await until('the voter is still unresponsive', isSilent);
   assert.throws(() => unlinkSync(file));
   assert(existsSync(file));
   voter.wake();

@@ -24,7 +24,7 @@ export const programs: MachineCases = {
 
   'the workers of node:cluster take turns': () => takeTurns('node cluster.mjs'),
 
-  async 'all spellings of a folder give one mesh'({ folder }) {
+  async 'all spellings of a directory give one mesh'({ folder }) {
     const name = `Zoë ${'long'.repeat(25)}`;
     const path = join(folder, name);
     await using holder = await createPeer({ discover: path, lease: 600_000, logger: false });
@@ -42,7 +42,7 @@ export const programs: MachineCases = {
     }
   },
 
-  async 'status, doctor, locks and jobs answer, and run is refused'(machine) {
+  async 'status, doctor, locks and jobs answer, and run is rejected'(machine) {
     const holder = await machine.start();
     await holder.ask('hold', 'invoice:42');
     await holder.ask('runJob', 'nightly');
@@ -63,7 +63,7 @@ export const programs: MachineCases = {
     });
   },
 
-  async 'the demo is safe, and ends by itself'() {
+  async 'the demo is safe, and exits by itself'() {
     const output = await cmd('npx lockmesh demo --once');
     assert.match(output, /Safe\. Finished in/);
     console.log(`      kill, then pause: ${output.match(/took over after .*/g)?.join(', ')}`);

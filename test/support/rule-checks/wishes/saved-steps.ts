@@ -34,7 +34,9 @@ export class SavedSteps {
         it?.voters.some((id) => voters.includes(id)),
       );
     if (kept && !sharesVoter(kept) && before.#core.process !== this.#core.process) {
-      this.#object('starts with a saved state that shares no voter with its wish (rule 16.9)');
+      this.#object(
+        'starts with a saved state that shares no voter with its desired configuration (rule 16.9)',
+      );
     }
     const durable = before.#durable;
     // Without a mark, the disk may have been wiped.
@@ -86,7 +88,7 @@ export class SavedSteps {
       kept.isBound === isBound;
     if (this.has(isIt)) return;
     const step = describe({ state: report, promised, isBound });
-    this.#object(`reports ${step} as saved, before its write has ended (rule 16.9)`);
+    this.#object(`reports ${step} as saved, before its write has finished (rule 16.9)`);
   }
 }
 

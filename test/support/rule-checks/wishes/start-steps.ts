@@ -71,15 +71,15 @@ export class StartSteps {
     if (!isVoter && isInformed && this.#ending) this.#ending = { ...this.#ending, isUnseen: true };
     const obstacle = isInformed
       ? this.#obstacleToFounding()
-      : 'it cannot have heard its mesh yet (rules 16.5, 16.6)';
+      : 'it cannot have heard from its mesh yet (rules 16.5, 16.6)';
     if (obstacle === null) this.#mayFoundIn = steps;
     else this.#obstacle = obstacle;
   }
 
   onFounding(configuration: MeshOptions): void {
-    const founds = `founds ${textOf(configuration)}`;
+    const founds = `bootstraps ${textOf(configuration)}`;
     if (!isSameOptions(configuration, this.#core.start.options)) {
-      this.#object(`${founds}, which is not its wish (rule 16.6)`);
+      this.#object(`${founds}, which is not its desired configuration (rule 16.6)`);
     }
     if (this.#hasVoted) this.#object(`${founds} after its recovery (rule 16.6)`);
     if (this.#mayFoundIn < this.#core.steps) this.#object(`${founds}, but ${this.#obstacle}`);
@@ -89,7 +89,7 @@ export class StartSteps {
     if (this.#hasVoted) return;
     const { mesh, start } = this.#core;
     if (!this.#mayEnd)
-      this.#object('leaves recovery before it can have heard its mesh (rules 16.5, 16.6)');
+      this.#object('leaves recovery before it can have heard from its mesh (rules 16.5, 16.6)');
     if (mesh.foundedAt === 0) this.onFounding(mesh.configuration);
     this.#hasVoted = true;
     const isInJoint = mesh.target !== null && this.#ending?.mesh === mesh && !this.#ending.isUnseen;
@@ -98,7 +98,7 @@ export class StartSteps {
 
   onSave(): void {
     if (this.#hasVoted || this.#mayEnd || this.#core.start.options.kept !== undefined) return;
-    this.#object('saves a state before it hears a start quorum (rule 16.9)');
+    this.#object('saves a state before it hears from a start quorum (rule 16.9)');
   }
 
   onSent(report: State): void {
@@ -107,7 +107,7 @@ export class StartSteps {
     const { kept } = start.options;
     const isOwn = promised % votersMax === configuration.voters.indexOf(core.peer);
     if (fixed === undefined || !isSameOptions(fixed.wish, start.options)) {
-      this.#object('does not report its options as its wish (rule 16.1)');
+      this.#object('does not report its options as its desired configuration (rule 16.1)');
     }
     if (!hasRecovered || fixed?.isRecovering) {
       if (hasAccepted) this.#object(`accepts ballot ${ballot} in recovery`);
@@ -166,12 +166,14 @@ export class StartSteps {
     const { core: own, links, mesh, start } = core;
     const wish = start.options;
     const isRefounding = mesh.foundedAt !== 0;
-    if (!wish.voters.includes(own.peer)) return 'it is no voter (rule 16.6)';
+    if (!wish.voters.includes(own.peer)) return 'it is not a voter (rule 16.6)';
     const agrees = (voter: PeerId): boolean =>
       hasWish(core, voter, wish) || (!isRefounding && links.get(voter)?.version === 2);
-    if (!isStartQuorumOf(wish, agrees)) return 'no start quorum has that wish (rule 16.6)';
+    if (!isStartQuorumOf(wish, agrees))
+      return 'no start quorum has that desired configuration (rule 16.6)';
     const rival = [...links.values()].find((link) => this.#isRival(link));
-    if (rival !== undefined) return `${rival.peer} starts with another wish (rule 16.6)`;
+    if (rival !== undefined)
+      return `${rival.peer} starts with a different desired configuration (rule 16.6)`;
     if (!isRefounding) return null;
     if (core.time.now < this.#strandedAt) return 'the known mesh may still run (rule 16.7)';
     const isStranded = (voter: PeerId): boolean =>

@@ -151,7 +151,7 @@ class WishingCore {
         ? voters.join() === configuration.voters.join()
         : voters.some((voter) => theirs.includes(voter));
     if (fits(mesh.configuration) || fits(start.options)) return;
-    this.#object(`moves to another service, ${textOf(configuration)} (rule 16.2)`);
+    this.#object(`moves to a different service, ${textOf(configuration)} (rule 16.2)`);
   }
 
   /** Whether the core may accept a target now (rule 16.4). */
@@ -212,7 +212,9 @@ class WishingCore {
     if (!mayVote) this.#object(`proposes ${text} in recovery (rule 16.12)`);
     if (text === textOf(mesh.target) || this.#allowed.includes(text)) return;
     const allowed = this.#allowed.join(' or ') || 'no target';
-    this.#object(`proposes ${text}, but the wishes allow ${allowed} (rules 16.3, 16.10)`);
+    this.#object(
+      `proposes ${text}, but the desired configurations allow ${allowed} (rules 16.3, 16.10)`,
+    );
   }
 
   /** Rule 16.12. A lock that was held before the proposal has had its entry all the time. */

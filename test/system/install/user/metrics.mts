@@ -14,7 +14,10 @@ for (const [name, type, suffix] of [
   ['lockmesh_locks_held', Gauge, ''],
   ['lockmesh_acquire_duration_seconds', Histogram, '_count'],
 ] as const) {
-  assert.ok(register.getSingleMetric(name) instanceof type, `${name} is of another package`);
+  assert.ok(
+    register.getSingleMetric(name) instanceof type,
+    `${name} comes from a different package`,
+  );
   assert.ok(text.includes(`\n${name}${suffix}{mesh="lockmesh",peer="a"} 1\n`), text);
 }
 await peer.close();

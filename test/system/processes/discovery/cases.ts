@@ -100,7 +100,7 @@ async function pauses(fleet: Fleet): Promise<void> {
   await fleet.stop(first(logbook.voters()));
   await logbook.settled(2);
   await logbook.runStep(
-    'the only voter is paused for longer than a founding',
+    'the only voter is paused for longer than a bootstrap',
     'the mesh',
     async () => {
       const { child } = fleet.instance(first(logbook.voters()));

@@ -98,7 +98,7 @@ export class ControlPlane {
     return child.on('exit', (code) => {
       if (code === null) return; // a step has killed it, or the site has ended
       const end = readFileSync(log, 'utf8').slice(-1_000);
-      this.#logbook.fail(new Error(`${command[0]} ended: ${end}`));
+      this.#logbook.fail(new Error(`${command[0]} exited: ${end}`));
     });
   }
 }

@@ -14,7 +14,7 @@ export function crowds(plan: Plan, size: number): Case[] {
     run: () => Fleet.run({ ...plan, load: 'idle' }, (fleet) => measure(fleet, size, start)),
   });
   return [
-    caseOf('in a folder', async (fleet) => {
+    caseOf('in single-host mode', async (fleet) => {
       fleet.options = { discover: join(fleet.site.folder, 'locks'), zone: undefined };
       for (let at = 0; at < size; at++) fleet.start(fleet.site.hub);
     }),

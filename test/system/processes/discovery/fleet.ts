@@ -173,7 +173,7 @@ export class Fleet {
       instance.errors += text;
     });
     child.on('close', (code, signal) => {
-      const end = `An instance ended with ${signal ?? code}: ${instance.errors}`;
+      const end = `An instance exited with ${signal ?? code}: ${instance.errors}`;
       if (!instance.mayEnd) this.logbook.fail(new Error(end));
     });
     return instance;
@@ -196,7 +196,7 @@ export class Fleet {
     instance.mayEnd = true;
     child.kill(signal);
     await this.logbook.until(
-      `${child.pid} ends`,
+      `${child.pid} exits`,
       () => (child.exitCode ?? child.signalCode) !== null,
     );
     return instance;

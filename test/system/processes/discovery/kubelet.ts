@@ -183,7 +183,7 @@ export class Kubelet {
     child.on('exit', (code, signal) => {
       const exitCode = signal ? 128 + constants.signals[signal] : Number(code);
       life.terminated = { exitCode, startedAt, finishedAt: new Date().toISOString() };
-      if (code && !other) this.#logbook.fail(new Error(`Pod ${name} ended with ${code}`));
+      if (code && !other) this.#logbook.fail(new Error(`Pod ${name} exited with ${code}`));
     });
     return life;
   }
@@ -277,12 +277,12 @@ export class Kubelet {
     running.state = 'stopping';
     if (!terminated && this.losesSignal) {
       await sleep(graceMs);
-      assert(child.kill('SIGKILL'), `Pod ${metadata.name} ended before SIGKILL`);
+      assert(child.kill('SIGKILL'), `Pod ${metadata.name} exited before SIGKILL`);
       await once(child, 'exit');
     } else if (!terminated) {
       const signal = AbortSignal.timeout(graceMs);
       await sleep(1_000 * (spec.containers[0].lifecycle?.preStop.sleep.seconds ?? 0));
-      assert(child.kill('SIGTERM'), `Pod ${metadata.name} ended before SIGTERM`);
+      assert(child.kill('SIGTERM'), `Pod ${metadata.name} exited before SIGTERM`);
       await once(child, 'exit', { signal });
     }
     await this.#report(running);

@@ -49,7 +49,7 @@ const securityContext = {
 };
 
 export const deployments: readonly Case[] = [
-  caseOf('pods that ask the API', [
+  caseOf('pods that query the API', [
     updates,
     moves,
     lateAddress,
@@ -67,7 +67,7 @@ export const deployments: readonly Case[] = [
     removeVoterPods,
     removedLabel,
   ]),
-  caseOf('pods that ask the DNS', [byName]),
+  caseOf('pods that query the DNS', [byName]),
 ];
 
 function caseOf(name: string, steps: readonly Step[]): Case {
@@ -153,7 +153,7 @@ async function forgottenRole(cluster: Cluster): Promise<void> {
     await kubelet.until('it takes locks', () => logbook.running()[3]?.grants.length);
     const end = now() + 2.5 * lease; // an unsettled peer is ready after two leases
     await kubelet.until('the time has passed', (pods) => {
-      assert(!pods.some((pod) => pod.metadata.deletionTimestamp), 'The rollout has gone on');
+      assert(!pods.some((pod) => pod.metadata.deletionTimestamp), 'The rollout did not stall');
       return now() > end;
     });
     await rollOut(cluster, 3, 'rollout undo deployment/billing');
@@ -202,7 +202,7 @@ async function withoutClose(cluster: Cluster): Promise<void> {
     await kubelet.until('all old pods are Terminating', (pods) => {
       return pods.filter((pod) => pod.metadata.deletionTimestamp).length === 3;
     });
-    await kubelet.until('they have ended, and the new pods vote', (pods) => {
+    await kubelet.until('they have exited, and the new pods vote', (pods) => {
       return pods.length === 3 && logbook.voters().length === 3;
     });
     return rollOut(cluster, 3, `${scale}=3`);
@@ -248,8 +248,8 @@ async function deadNode(cluster: Cluster): Promise<void> {
     await kubelet.restart(first(logbook.voters()).pid, 0);
     const since = now() + msMax.noCost;
     const grants = () => logbook.running().some((page) => (page.grants.at(-1) ?? 0) > since);
-    await kubelet.until('a founding is overdue', () => now() > since + msMax.crash);
-    assert(!grants(), 'A mesh was founded beside a silent pod');
+    await kubelet.until('a bootstrap is overdue', () => now() > since + msMax.crash);
+    assert(!grants(), 'A mesh was bootstrapped despite an unreachable pod');
     await plane.kubectl(`taint node ${dead.node} ${taint}:NoExecute`);
     await kubelet.until('the dead pod is gone, and grants return', grants);
     await rollOut(cluster, 2, `${scale}=2`);
@@ -287,9 +287,9 @@ async function strangers(cluster: Cluster): Promise<void> {
   await plane.kubectl('create -f -', JSON.stringify(job));
   await kubelet.until('all pods have started', (pods) => pods.length === 6);
   const step = () => rollOut(cluster, 3, `${setImage}=billing:4`);
-  const name = 'a start beside 3 crashed pods and 3 pods of a job';
+  const name = 'a start alongside 3 crashed pods and 3 pods of a job';
   await logbook.runStep(name, 'a founding', step, msMax.founding);
-  await kubelet.until('the budget allows one eviction, beside the pods of the job', async () => {
+  await kubelet.until('the budget allows one eviction, alongside the pods of the job', async () => {
     return (await plane.kubectl('get pdb billing -o=jsonpath={..disruptionsAllowed}')) === '1';
   });
 }
@@ -307,7 +307,7 @@ async function mistakes(cluster: Cluster): Promise<void> {
     await plane.kubectl(`run ${name} ${flags.join(' ')}`);
     await fourthPodSays(cluster, cure);
     await plane.kubectl(`delete pod ${name} --wait=false`);
-    await kubelet.until('it has ended', (pods) => pods.every((it) => it.metadata.name !== name));
+    await kubelet.until('it has exited', (pods) => pods.every((it) => it.metadata.name !== name));
   };
   await explains('bad-selector', 'run=(bad', /HTTP 400.*Correct the selector/);
   kubelet.audiences = ['another-server'];
@@ -488,7 +488,7 @@ function apply({ recipes }: Cluster, file: string): string {
 /** Runs kubectl, and waits until only `count` updated pods are left, in one mesh. */
 async function rollOut({ kubelet, logbook, plane }: Cluster, count: number, command: string) {
   await plane.kubectl(command);
-  await kubelet.until('the rollout has ended', async (pods) => {
+  await kubelet.until('the rollout has finished', async (pods) => {
     const { items } = await plane.request<{ items: Deployment[] }>('GET', 'deployments');
     const total = (field: string) => items.reduce((sum, it) => sum + (it.status[field] ?? 0), 0);
     const own = pods.filter((pod) => pod.metadata.name.startsWith('billing-'));

@@ -100,7 +100,7 @@ export class Logbook {
       assert.ifError(this.#failure);
       this.#read();
       if (await isTrue()) return;
-      if (now() > deadline) assert.fail(`Waited in vain until ${what}\n${this.#describe()}`);
+      if (now() > deadline) assert.fail(`Timed out waiting until ${what}\n${this.#describe()}`);
     }
   }
 
@@ -172,8 +172,14 @@ export class Logbook {
     const founded = this.#meshes.size - meshes;
     const counts = count(incidents.map(({ type, code }) => `${type} ${code}`));
     const total = (type: Incident['type']) => incidents.filter((it) => it.type === type).length;
-    const repeated = this.#fires.size > 0 ? [`${total('repeated fire')} fires repeated`] : [];
-    const facts = [`${total('loss')} locks lost`, ...repeated, `${founded} founded`, ...counts];
+    const repeated =
+      this.#fires.size > 0 ? [`${total('repeated run')} scheduled runs repeated`] : [];
+    const facts = [
+      `${total('loss')} locks lost`,
+      ...repeated,
+      `${founded} bootstrapped`,
+      ...counts,
+    ];
     const gapMs = this.#longestGap(from, to, gapMsMax !== undefined);
     console.log(`${seconds(gapMs)} without a grant: ${name} (${facts.join(', ')})`);
     if (outcome.status === 'rejected') throw outcome.reason;
@@ -181,7 +187,7 @@ export class Logbook {
     const mayFound = costs === 'a founding' || costs === 'the mesh';
     const wrong = incidents.filter(({ at, code, page, type }) => {
       if (type === 'acquire' || code === 'two-meshes') return true;
-      if (type === 'repeated fire') return !mayFound || code === 'once';
+      if (type === 'repeated run') return !mayFound || code === 'once';
       if (code === 'no-quorum' && at < page.readyAt) return false; // a slow start
       if (costs === 'nothing') return type !== 'warning' || !warnings.includes(code);
       if (type === 'tryAcquire') return code !== 'ERR_NO_QUORUM' && code !== 'busy';
@@ -192,7 +198,7 @@ export class Logbook {
     });
     assert(wrong.length === 0, `"${name}" had ${wrong.length} incidents:\n${lines.join('\n')}`);
     const foundedMax = mayFound || meshes === 0 ? 1 : 0;
-    assert(founded <= foundedMax, `"${name}" founded ${founded} meshes`);
+    assert(founded <= foundedMax, `"${name}" bootstrapped ${founded} meshes`);
     assert(gapMs < (gapMsMax ?? Infinity), `"${name}" must grant within ${gapMsMax} ms`);
   }
 
@@ -276,7 +282,7 @@ export class Logbook {
       if (foundedAt !== null) this.#meshes.add(foundedAt);
     } else if (entry.type === 'run') {
       const message = `The job "${entry.job}" ran again for ${entry.due}`;
-      const incident = { type: 'repeated fire', code: entry.job, message, at: entry.at } as const;
+      const incident = { type: 'repeated run', code: entry.job, message, at: entry.at } as const;
       if (this.#fires.has(message)) page.incidents.push(incident);
       this.#fires.add(message);
     } else if (entry.type === 'home') page.home = entry;

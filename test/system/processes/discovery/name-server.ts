@@ -74,7 +74,7 @@ function dnsmasq(site: Site, flags: readonly string[]): Promise<ChildProcess> {
       if (log.includes('started, version')) resolve(child);
     });
     child.on('close', () => {
-      reject(new Error(`dnsmasq has ended: ${log}`));
+      reject(new Error(`dnsmasq has exited: ${log}`));
     });
   });
 }

@@ -31,7 +31,7 @@ const gapMsMax = 1_000;
 const cases: readonly (readonly [string, Play, ...Plan[]])[] = [
   ['a rolling kill of 3', rollingKill(3), cached, folder],
   ['a rolling kill of 2', rollingKill(2), cached, folder],
-  ['a cold start beside a crash loop', crashLoop, uncached],
+  ['a cold start alongside a crash loop', crashLoop, uncached],
   ['a cold start with pauses of 3 s', pauses, cached],
   ['close() while the successor is busy for 6 s', busySuccessor, cached, folder],
   ['all close, and one drains for 25 s', drain, quick, folder],
@@ -40,9 +40,9 @@ const cases: readonly (readonly [string, Play, ...Plan[]])[] = [
   ['an update with mapped ports', mappedPorts, quick],
   ['the only voter changes its address', changedAddress, quick],
   ['updates to other spellings of the name', spellings, quick],
-  ['a founding beside the address of another service', otherService, quick],
-  ['a founding after a run with the wrong mesh', wrongRun, quick, folder],
-  ['a founding with survivors without a port', withoutPort, quick],
+  ['a bootstrap alongside the address of a different service', otherService, quick],
+  ['a bootstrap after a run with the wrong mesh', wrongRun, quick, folder],
+  ['a bootstrap with survivors without a port', withoutPort, quick],
   ['a kill of two voters of 5', twoVoters, folder],
   ['reloads of one instance', reloads, quick, folder],
 ];
@@ -50,12 +50,12 @@ const cases: readonly (readonly [string, Play, ...Plan[]])[] = [
 export function ordinaryDay(plan: Omit<Plan, 'times'>): Case[] {
   const runs = cases.flatMap(([title, play, ...places]) => {
     return places.map((place) => {
-      const name = `${title}, ${place.isInFolder ? 'in a folder' : 'by DNS'}`;
+      const name = `${title}, ${place.isInFolder ? 'in single-host mode' : 'by DNS'}`;
       const run = () => Fleet.run({ ...plan, ...place, load: 'light' }, (it) => play(it, name));
       return { name, run };
     });
   });
-  const name = 'a kill of each subset of four holders, in a folder';
+  const name = 'a kill of each subset of four holders, in single-host mode';
   return [...runs, { name, isHeavy: true, run: () => killEachSubset(gapMsMax) }];
 }
 
@@ -107,7 +107,7 @@ async function drain(fleet: Fleet, name: string): Promise<void> {
   await logbook.runStep(name, 'some locks', async () => {
     const from = now();
     await Promise.all([fleet.stop(holder), sleep(500).then(() => fleet.stop(...idle))]);
-    assert(holder.home.at >= from + fleet.drainMs, 'The lock ended before its work');
+    assert(holder.home.at >= from + fleet.drainMs, 'The lock was not held until its work finished');
   });
 }
 
@@ -301,7 +301,7 @@ async function coldStartWith(
   const deadline = now() + 2 * msMax;
   const step = async (): Promise<void> => {
     while (pages.some(({ grants }) => grants.length === 0)) {
-      assert(now() < deadline, 'An instance has got no lock');
+      assert(now() < deadline, 'An instance did not get a lock');
       await trouble();
       fleet.logbook.running(); // reads the new grants
     }

@@ -24,7 +24,7 @@ export interface View extends Pick<PeerStatus, 'id' | 'state' | 'epoch'> {
 
 /** An event that orderly scaling must not cause. */
 export interface Incident {
-  readonly type: 'warning' | 'loss' | 'acquire' | 'tryAcquire' | 'repeated fire';
+  readonly type: 'warning' | 'loss' | 'acquire' | 'tryAcquire' | 'repeated run';
   readonly code: string;
   readonly message: string;
 }

@@ -27,7 +27,7 @@ const ownPort = ['--url', 'ws://127.0.0.1:7400'];
 const foundingMs = network.discoveryDelay + network.lease + 2_000;
 
 const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
-  'a volume that is deleted and made again': async (lab) => {
+  'a volume that is deleted and recreated': async (lab) => {
     const [outside, discover] = [lab.folder('outside'), lab.folder('volume')];
     const mounts = `mount --bind ${outside} ${discover}`;
     const old = await lab.start({ discover, secret }, { mounts }).then(holds);
@@ -40,7 +40,7 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     await lab.hasHolders(1);
   },
 
-  'a folder that is deleted while its voter is paused': async (lab) => {
+  'a directory that is deleted while its voter is paused': async (lab) => {
     const discover = lab.folder('locks');
     const old = await lab.start({ discover, secret }).then(holds);
     old.child.kill('SIGSTOP');
@@ -128,13 +128,13 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
     await lab.hasHolders(1);
   },
 
-  'a variable for discover that is not set': async (lab) => {
+  'an unset environment variable for discover': async (lab) => {
     const taker = await lab.start({ secret, listen: network.listen }).then(holds);
     // The log is JSON, so its quotes are escaped.
     await lab.explains(taker, /"discover\\?" option is undefined/, ownPort);
   },
 
-  'a path of Windows': async (lab) => {
+  'a Windows path': async (lab) => {
     const discover = 'C:\\locks';
     await lab.explains(await lab.start({ discover }), /the Windows path/, ['--discover', discover]);
   },

@@ -50,7 +50,7 @@ export class Site {
 
   /** The host with the bridge. All hosts send their look-ups to its port 53. */
   get hub(): Host {
-    return this.#hub ?? assert.fail('The site has not begun');
+    return this.#hub ?? assert.fail('The site has not started');
   }
 
   async addHost(): Promise<Host> {
@@ -125,7 +125,7 @@ export class Site {
       once(keeper, 'exit'),
       once(keeper.stdout ?? keeper, 'data'),
     ]);
-    assert(Buffer.isBuffer(code), 'unshare cannot make a network namespace');
+    assert(Buffer.isBuffer(code), 'unshare cannot create a network namespace');
     return { address, keeper };
   }
 

@@ -18,7 +18,7 @@ function grown(leaks: Partial<Sample>, length = 360): string[] {
       handles: 13 + (at % 4),
       descriptors: 26 + (at % 5),
       series: 130 + (at % 6),
-      'files in the folder': 5 + (at % 2),
+      'files in the directory': 5 + (at % 2),
     };
     for (const [figure, leak] of Object.entries(leaks)) {
       healthy[figure as keyof Sample] += (leak * at) / length;
@@ -39,7 +39,7 @@ test.each<[string, keyof Sample, number]>([
   ['a handle for every tenth departure', 'handles', departures / 10],
   ['a descriptor for every tenth departure', 'descriptors', departures / 10],
   ['a series for every fifth departure', 'series', departures / 5],
-  ['a file for every 50th departure', 'files in the folder', departures / 50],
+  ['a file for every 50th departure', 'files in the directory', departures / 50],
 ])('%s is a leak', (_, figure, amount) => {
   expect(grown({ [figure]: amount })).toEqual([figure]);
 });

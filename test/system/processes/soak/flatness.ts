@@ -8,7 +8,7 @@ const warmGrowthMax = {
   descriptors: 10,
   // A histogram or a reason gets its series when it is first used.
   series: 30,
-  'files in the folder': 3,
+  'files in the directory': 3,
 };
 
 /** In a shorter run, the bounded caches still fill after the first window. */

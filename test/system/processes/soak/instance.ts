@@ -58,7 +58,7 @@ const orders = {
       handles: process.getActiveResourcesInfo().length,
       descriptors: readdirSync('/dev/fd').length,
       series,
-      'files in the folder': readdirSync(options.discover).length,
+      'files in the directory': readdirSync(options.discover).length,
     };
   },
 

@@ -104,7 +104,7 @@ class Soak {
     await Promise.all([...this.#running].map((child) => child.close()));
     const fires = this.#record.fires.sort();
     const twice = fires.filter((key, at) => key === fires[at - 1]);
-    assert(twice.length === 0, `These fires ran twice: ${twice.join(', ')}`);
+    assert(twice.length === 0, `These occurrences ran twice: ${twice.join(', ')}`);
     const summary = this.#record.judge();
     assert(faults.length === 0, faults.join('\n'));
     return summary;
@@ -193,7 +193,7 @@ class Soak {
     const row = (name: string, ...cells: unknown[]): void => {
       console.log(name.padEnd(36) + cells.map((cell) => `${cell}`.padStart(10)).join(''));
     };
-    this.#count('meshes founded', this.#meshes.size);
+    this.#count('meshes bootstrapped', this.#meshes.size);
     console.log();
     for (const [what, count] of [...this.#counts].sort()) row(what, count);
     return residents.flatMap(({ role, samples, votes }) => {
@@ -210,7 +210,9 @@ class Soak {
     const file = await child.tell('snapshot');
     const snapshot = readFileSync(file, 'utf8');
     const known = this.#departed.filter((id) => snapshot.includes(id)).length;
-    console.log(`The heap of the ${role} names ${known} of ${this.#departed.length} departed ids.`);
+    console.log(
+      `The heap of the ${role} contains ${known} of ${this.#departed.length} departed ids.`,
+    );
     const leaked = leakedIds(snapshot, this.#departed);
     return leaked.length === 0 ? [] : [`The ${role} still keeps the ids ${leaked.join(', ')}`];
   }

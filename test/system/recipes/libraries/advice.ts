@@ -63,7 +63,7 @@ export async function followAdvice(service: Service): Promise<void> {
 }
 
 function works(instance: Instance, count = 1): Promise<void> {
-  return until(`${count} works run`, async () => (await instance.call('work/count')) === count);
+  return until(`${count} callbacks run`, async () => (await instance.call('work/count')) === count);
 }
 
 function waitFor(instance: Instance, name: string, count: number): Promise<void> {

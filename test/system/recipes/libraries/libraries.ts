@@ -42,18 +42,18 @@ export function withLibraries(): Promise<void> {
         'the next instance repeats the migration of a killed one': () =>
           migrate(recipes, 'SIGKILL'),
         'an instance that has lost its lock migrates no further': () => migrate(recipes, 'SIGSTOP'),
-        'a stop ends a wait or a run of migrations, without an error': () => stopTwo(recipes),
+        'a shutdown aborts a wait or a run of migrations, without an error': () => stopTwo(recipes),
       },
       {
         "the store passes verrou's driver tests, and has the limits that it names": () => {
           return withService(recipes, (it) => passDriverTests(it).then(() => showLimits(it)));
         },
-        'tus resumes a stalled upload on another instance': () => {
+        'tus resumes a stalled upload on a different instance': () => {
           return withService(recipes, (it) => resumeUploads(recipes, it));
         },
       },
       {
-        'the advice for a move to lockmesh works': () => withService(recipes, followAdvice),
+        'the advice for migrating to lockmesh works': () => withService(recipes, followAdvice),
         'runOnce uses each refresh token once': () => {
           return withService(recipes, (it) => refreshTokens(recipes, it));
         },

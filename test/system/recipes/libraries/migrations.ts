@@ -127,7 +127,7 @@ export async function stopTwo(recipes: Recipes): Promise<void> {
     const [waiter = assert.fail(), last] = children.filter((child) => child !== first);
     for (const child of [waiter, first]) {
       child.kill('SIGTERM');
-      await until('the instance ends', () => child.exitCode !== null);
+      await until('the instance exits', () => child.exitCode !== null);
       assert.equal(child.exitCode, 0);
     }
     await until('the last instance serves', () => notes().includes('serve'));
@@ -163,6 +163,6 @@ export async function migrate(recipes: Recipes, fault: Fault): Promise<void> {
 
 async function endsWithError(child: ChildProcess): Promise<void> {
   child.kill('SIGCONT');
-  await until('the first instance ends', () => child.exitCode !== null);
+  await until('the first instance exits', () => child.exitCode !== null);
   assert.equal(child.exitCode, 1);
 }

@@ -62,7 +62,7 @@ async function stall(recipes: Recipes, url: string) {
   await until('half has arrived', () => recipes.read(`uploads/${id}`).length === half);
   assert.equal(answer, undefined);
   const hasEnded = async (): Promise<void> => {
-    await until('tus ends the stalled request', () => answer !== undefined);
+    await until('tus aborts the stalled request', () => answer !== undefined);
     assert.equal(answer?.headers['upload-offset'], `${half}`);
   };
   return { id, hasEnded };

@@ -86,7 +86,7 @@ export async function showLimits([a, b, c]: Service): Promise<void> {
 
   c.child.kill('SIGKILL');
   b.child.kill('SIGCONT');
-  await until('the lock of c ends before its TTL', () => {
+  await until('the lock of c is freed before its TTL', () => {
     return b.call<boolean>('verrou/take', 'order', '1h').catch(() => false);
   });
 }
