@@ -27,6 +27,8 @@ type Kind =
   // These have no entry: no public test disables certificate checks, or reads a logged error.
   | 'a CA that is always checked'
   | 'a logged error without its attached data'
+  // It has no entry: the released tests that expect `RealWorldError` import inner files.
+  | 'timers and random functions that work in a simulation'
   | 'superseded by a later release';
 
 export interface Difference {
