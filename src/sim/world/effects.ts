@@ -23,6 +23,7 @@ export type Effect =
   | 'messages replayed'
   | 'messages truncated'
   | 'peers refused for their options'
+  | 'processes exited with an error'
   | 'processes killed'
   | 'processes paused past their lease'
   | 'processes restarted'

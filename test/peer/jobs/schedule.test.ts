@@ -1,7 +1,7 @@
 /** `peer.schedule` on the manual clock. The campaign adds deploys, pauses and bootstraps. */
 
 import { describe, expect, test, vi } from 'vitest';
-import { describeFailure } from '../../../src/peer/jobs/schedules/schedule-warnings.ts';
+import { describeFailure } from '../../../src/peer/jobs/records/describe-failure.ts';
 import { gate, untilAborted } from '../../support/waiting.ts';
 import { isSettled, meshOf, meshOfThree, onePeer } from '../../support/world.ts';
 import { due as zero } from './job-world.ts';
