@@ -6,6 +6,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import type { Connection, Listener } from '../../src/peer/runtime/transport.ts';
 import type { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
+import { freePorts } from './free-ports.ts';
 import { Recorder } from './transport-suite.ts';
 
 export const loopback: { readonly host: string; readonly port: number } = {
@@ -75,12 +76,8 @@ export async function upgraded(listenerUrl: string): Promise<Socket> {
 
 /** A url where nobody listens. */
 export async function deadUrl(): Promise<string> {
-  const server = createServer();
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const port = portOf(server.address());
-  server.close();
-  await once(server, 'close');
+  // Not an ephemeral port, because the next listener could get the same one.
+  const [port] = await freePorts(1);
   return `ws://127.0.0.1:${port}`;
 }
 
