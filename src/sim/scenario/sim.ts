@@ -378,7 +378,7 @@ export class Sim {
    * ```ts
    * const rows = new Map([['invoice:42', 'paid']]);
    * const select = (id: string) => sim.request(() => rows.get(id), `SELECT ${id}`);
-   * console.log(await sim.node('a').run(() => select('invoice:42'))); // => paid
+   * console.log(await sim.node('a').run(() => select('invoice:42'))); // => 'paid'
    * ```
    */
   async request<Result>(act: () => Result | Promise<Result>, label?: string): Promise<Result> {

@@ -115,13 +115,15 @@ function timelineWithRequests(trace: Trace): Timeline {
 
 /**
  * Returns the event at which the page opens: the failure, or else the last fault. A scenario
- * usually asserts long after the damage was done, so the last fault also stands in for that.
+ * usually asserts long after a request has done the damage, so the last fault also stands in for
+ * that failure.
  */
 function focusOf({ events }: Timeline): number {
   const failure = events.findIndex(({ kind }) => kind === 'violation');
   const fault = events.findLastIndex(({ kind }) => kind === 'fault');
   const event = events[failure]?.event;
-  const isPrecise = event?.type === 'violation' && event.check !== 'scenario';
+  const hasRequests = events.some(({ kind }) => kind === 'request');
+  const isPrecise = event?.type === 'violation' && (event.check !== 'scenario' || !hasRequests);
   return isPrecise || fault < 0 ? failure : fault;
 }
 
