@@ -15,9 +15,9 @@ await Promise.all(peers.map((peer) => peer.ready()));
 
 const reports = new EventEmitter();
 for (const peer of peers) {
-  peer.on('warning', ({ type, cause }) => console.log(`${type}: ${cause}`));
+  peer.on('warning', ({ type, cause }) => console.log(cause ? `${type}: ${cause}` : type));
   // With catchUp, a new mesh runs the latest occurrence immediately instead of waiting for January
-  // 1.
+  // 1. The `records` warning points out that no history shows whether it has run before.
   peer.schedule('report', '0 0 1 1 *', report, { retries: 2, catchUp: 366 * 86_400_000 });
 }
 await once(reports, 'sent');

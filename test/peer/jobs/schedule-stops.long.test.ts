@@ -20,7 +20,8 @@ test.each(['stop', 'close', 'drain'])(
         isMore = (await mesh.world.step()) || starts.length === 0;
       const drain = how === 'drain' ? 500 : 0;
       await mesh.world.run(how === 'stop' ? jobs[0]?.stop() : mesh.a.close({ drain }), 2_000);
-      expect([starts, warnings()], `${steps} steps`).toEqual([['0#1 at 1'], []]);
+      const others = warnings().filter(({ message }) => !message.includes('has no history'));
+      expect([starts, others], `${steps} steps`).toEqual([['0#1 at 1'], []]);
     }
     expect([...runners]).toEqual(['b', 'a']);
   },

@@ -98,6 +98,7 @@ describe('the examples', () => {
 
   test('cron completes a failed run with a retry', async () => {
     expect(await run('cron', String(await threeFreePorts()))).toEqual([
+      'records',
       'job-failed: Error: The mail server is busy',
       expect.stringMatching(/^attempt 2 sends the report for \d{4}$/),
     ]);
