@@ -4,7 +4,7 @@
  */
 
 import { existsSync, lstatSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { printable } from '../api/printable.ts';
 import { realPathOf } from './system-files.ts';
 
@@ -28,9 +28,13 @@ function isRelease(path: string): boolean {
       const link = join(root, 'current');
       if (!lstatSync(link, { bigint: true, throwIfNoEntry: false })?.isSymbolicLink()) return false;
       const current = realpathSync(link);
-      if (dirname(current) !== parent || !isVersioned(current) || !isVersioned(path)) return false;
-      // A new release may start before the link points to it.
-      return current === path || existsSync(join(path, 'package.json'));
+      if (!current.startsWith(`${parent}${sep}`)) return false;
+      // A new release may start before the link points to it, so compare with the current one.
+      const [release = ''] = relative(parent, current).split(sep);
+      if (basename(parent) === 'releases')
+        return basename(path) === release || looksLikeRelease(path);
+      // `pm2 deploy` also has the link, but it points to `source`, which is updated in place.
+      return /\d/.test(release) && shapeOf(release) === shapeOf(basename(path));
     } catch {
       // The link is broken, or this process may not read it.
       return false;
@@ -38,7 +42,11 @@ function isRelease(path: string): boolean {
   });
 }
 
-/** `pm2 deploy` also has the link, but it points to `source`, which is updated in place. */
-function isVersioned(path: string): boolean {
-  return /\d/.test(basename(path)) || basename(dirname(path)) === 'releases';
+/** Returns whether a directory under `releases` looks like a release, rather than shared data. */
+function looksLikeRelease(path: string): boolean {
+  return /\d/.test(basename(path)) || existsSync(join(path, 'package.json'));
+}
+
+function shapeOf(name: string): string {
+  return name.replace(/\d+/g, '0');
 }

@@ -16,6 +16,10 @@ test.skipIf(isWindows).each([
   ['releases/1', 'releases/locks', false],
   ['releases/1', 'current/linked/locks', false],
   ['app-1.2', 'locks-2', false],
+  ['releases/1', 'releases/3/api/locks', true],
+  ['releases/1/api', 'current/locks', true],
+  ['v1', 'v2/locks', true],
+  ['v1', 's3-sync/locks', false],
   ['source', 'current/locks', false],
 ])('if current points to %s, %s causes a warning: %s', (target, directory, warns) => {
   const root = temporaryFolder();
