@@ -1,7 +1,6 @@
 /** Real listeners and raw sockets for the WebSocket transport tests. */
 
 import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';
 import type { Connection, Listener } from '../../src/peer/runtime/transport.ts';

@@ -29,6 +29,7 @@ type Kind =
   | 'a logged error without its attached data'
   // It has no entry: the released tests that expect `RealWorldError` import inner files.
   | 'timers and random functions that work in a simulation'
+  | 'a new warning'
   | 'superseded by a later release';
 
 export interface Difference {
@@ -54,6 +55,14 @@ const replayToken = {
 } as const;
 
 export const differences: readonly Difference[] = [
+  {
+    commits: ['ff235ef4', '29054ce6'],
+    file: 'test/system/examples/examples.long.test.ts',
+    tests: ['cron '],
+    kind: 'a new warning',
+    reason: 'The example prints every warning, and catches up across hosts without any history.',
+    edits: [["'job-failed: Error: The mail", "'records: undefined', 'job-failed: Error: The mail"]],
+  },
   { commits: ['7da2199'], file: 'test/sim/sim-vitest.integration.test.ts', ...replayToken },
   { commits: ['40e1636'], file: 'test/sim/sim-vitest.long.test.ts', ...replayToken },
   {
