@@ -26,11 +26,11 @@ test('a simulation is deterministic under node:test', async () => {
   assert.deepEqual(await run(), await run());
 });
 
-test('real timers are blocked under node:test', async () => {
+test('real connections are blocked under node:test', async () => {
   await assert.rejects(
     runSim({}, () => {
-      setTimeout(() => {}, 5);
+      void fetch('data:,');
     }),
-    /Cannot call setTimeout in a simulation: .+node-test/,
+    /Cannot call fetch in a simulation: .+node-test/,
   );
 });

@@ -27,7 +27,6 @@ type Kind =
   // These have no entry: no public test disables certificate checks, or reads a logged error.
   | 'a CA that is always checked'
   | 'a logged error without its attached data'
-  // It has no entry: the released tests that expect `RealWorldError` import inner files.
   | 'timers and random functions that work in a simulation'
   | 'a new warning'
   | 'superseded by a later release';
@@ -41,6 +40,8 @@ export interface Difference {
   readonly reason: string;
   /** The time for each test of the file before the edits, if the listed tests never end. */
   readonly timeoutMs?: number;
+  /** A program that the tests start, if the edits apply to it instead of the file. */
+  readonly program?: string;
   /** Replacements in the file. With them, the tests must pass. */
   readonly edits: readonly (readonly [before: string, after: string])[];
 }
@@ -54,7 +55,22 @@ const replayToken = {
   edits: [['sim1-00000000-1', `${tokenStart}-00000000-1`]],
 } as const;
 
+const simulatedTimer = {
+  tests: ['runs simulations, too'],
+  kind: 'timers and random functions that work in a simulation',
+  reason: 'A service must run unchanged. Connections are still blocked.',
+  program: 'dist/test/sim/node-test.js',
+  edits: [['setTimeout', 'fetch']],
+} as const;
+
 export const differences: readonly Difference[] = [
+  { commits: ['7da2199'], file: 'test/sim/sim-vitest.integration.test.ts', ...simulatedTimer },
+  { commits: ['40e1636', '4c293409'], file: 'test/sim/sim-vitest.long.test.ts', ...simulatedTimer },
+  {
+    commits: ['d64ef6bf', 'ff235ef4', '29054ce6'],
+    file: 'test/sim/sim-vitest.slow.test.ts',
+    ...simulatedTimer,
+  },
   {
     commits: ['ff235ef4', '29054ce6'],
     file: 'test/system/examples/examples.long.test.ts',

@@ -105,7 +105,8 @@ async function checkEdits(
   accepted: readonly Difference[],
   differing: readonly Result[],
 ): Promise<string[]> {
-  for (const { file, edits } of accepted) {
+  for (const { edits, file: test, program } of accepted) {
+    const file = program ?? test;
     for (const [before, after] of edits) {
       const text = read(folder, file);
       assert(text.includes(before), `${file} lacks "${before}". Correct the edit.`);
