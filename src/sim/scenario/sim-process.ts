@@ -125,11 +125,7 @@ export function createSimProcess(
 function loadOn(runState: RunState, process: Host['process'], url: string | URL): Promise<unknown> {
   const href = typeof url === 'string' && isAbsolute(url) ? pathToFileURL(url).href : String(url);
   if (!href.startsWith('file:')) {
-    refuse(
-      'load',
-      "pass an absolute path or a file URL, as in new URL('app.js', import.meta.url)",
-      href,
-    );
+    refuse('load', 'the module must be given as an absolute path or a file URL', href);
   }
   const run = process.enter(currentRun);
   if (run === undefined)
