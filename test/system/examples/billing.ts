@@ -7,9 +7,9 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parseArgs } from 'node:util';
 import { runSim, SimFailure, type SimOptions } from 'lockmesh/sim';
 import { projectRoot } from '../../support/project-root.ts';
+import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 
 interface Bug {
   readonly file: string;
@@ -105,12 +105,17 @@ async function find({ edits, file, symptom }: Bug): Promise<number> {
   }
 }
 
-const { values } = parseArgs({ options: { seeds: { type: 'string', default: '100' } } });
-const seeds = Number(values.seeds);
-await simulate(example, { seeds });
-const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage();
-const runMs = Math.round((systemCPUTime + userCPUTime) / 1_000 / seeds / 2);
-console.log(`ok  the correct service passes ${seeds} seeds twice, on Node ${process.version}`);
-console.log(`    ${runMs} ms of CPU time per run, and ${Math.round(maxRSS / 1_024)} MiB at most`);
-for (const [name, bug] of Object.entries(bugs))
-  console.log(`ok  seed ${await find(bug)} finds ${name}`);
+const flags = readFlags('[--seeds 100]', { seeds: { type: 'string', default: '100' } });
+const seeds = Number(flags.seeds);
+const cases: Cases = {
+  async 'the correct service passes'() {
+    await simulate(example, { seeds });
+    const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage();
+    const runMs = Math.round((systemCPUTime + userCPUTime) / 1_000 / seeds / 2);
+    console.log(`${runMs} ms of CPU time per run, and ${Math.round(maxRSS / 1_024)} MiB at most`);
+  },
+};
+for (const [name, bug] of Object.entries(bugs)) {
+  cases[`the test finds ${name}`] = async () => console.log(`Seed ${await find(bug)} fails`);
+}
+await runCases(cases, flags);
