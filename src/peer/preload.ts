@@ -11,6 +11,9 @@ import { nodeTimers } from './runtime/node-timers.ts';
 
 const delayMs = 2_000;
 
+/** Each load blocks the event loop briefly, so let requests and lease renewals run in between. */
+const gapMs = 200;
+
 /** Maximum interval between attempts, while a deploy has removed the files. */
 const retryMsMax = 60_000;
 
@@ -32,5 +35,5 @@ export function preloadSoon({ life, options: { logger } }: PeerParts): void {
     };
     nodeTimers.setTimeout(attempt, ms).unref();
   };
-  for (const load of loaders) loadAfter(delayMs, load);
+  for (const [index, load] of loaders.entries()) loadAfter(delayMs + index * gapMs, load);
 }
