@@ -65,12 +65,7 @@ const simulatedTimer = {
 
 export const differences: readonly Difference[] = [
   { commits: ['7da2199'], file: 'test/sim/sim-vitest.integration.test.ts', ...simulatedTimer },
-  { commits: ['40e1636', '4c293409'], file: 'test/sim/sim-vitest.long.test.ts', ...simulatedTimer },
-  {
-    commits: ['d64ef6bf', 'ff235ef4', '29054ce6'],
-    file: 'test/sim/sim-vitest.slow.test.ts',
-    ...simulatedTimer,
-  },
+  { commits: ['40e1636'], file: 'test/sim/sim-vitest.long.test.ts', ...simulatedTimer },
   {
     commits: ['ff235ef4', '29054ce6'],
     file: 'test/system/examples/examples.long.test.ts',
