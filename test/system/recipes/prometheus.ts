@@ -33,7 +33,7 @@ export function withPromtool(): Promise<void> {
     await recipes.run('promtool', 'check', 'rules', rulesFile, jobRuleFile);
     await recipes.run('promtool', 'test', 'rules', testsFile);
     const tested = readFileSync(testsFile, 'utf8').match(/(?<=alertname: )\w+/g);
-    assert.deepEqual([...new Set(tested)], rules.match(/(?<=alert: )\w+/g));
+    assert.deepEqual([...new Set(tested)].sort(), rules.match(/(?<=alert: )\w+/g)?.sort());
     await testJobRule(recipes);
   });
 }
