@@ -7,11 +7,19 @@ import type { CoreView } from './core-view.ts';
 import type { KeptEntry } from './kept-entry.ts';
 import type { MeshModel } from './mesh-model.ts';
 
+/** A message with its sender, its receiver and its arrival time. */
+interface Delivery {
+  readonly message: Probe | Chase;
+  readonly from: PeerId;
+  readonly by: PeerId;
+  readonly at: number;
+}
+
 /** One deadlock search: a single probe attempt by one claim (rule 9.1). */
 export interface Search {
   readonly origin: RoundId;
-  /** The messages of the first lap, each with its receiver and arrival time. */
-  readonly first: { readonly message: Probe | Chase; readonly by: PeerId; readonly at: number }[];
+  /** The messages of the first lap. */
+  readonly first: Delivery[];
   /** Each voter's undecided entries when the second lap reached it (rule 9.4). */
   readonly kept: Map<PeerId, readonly KeptEntry[]>;
   /** The pairs of round and voter for which the probe was forwarded. */
@@ -43,9 +51,9 @@ export class Searches {
       if (passedOn.has(way)) onAgain(core, message);
       passedOn.add(way);
     });
-    model.received.push((core, _link, message) => {
+    model.received.push((core, { peer: from }, message) => {
       if (message.type === 'probe' || message.type === 'chase')
-        this.#onReceived(core, message, now());
+        this.#onReceived(core, { message, from, by: core.core.peer, at: now() });
     });
     model.stepped.push(() => {
       this.#returned.clear();
@@ -60,12 +68,12 @@ export class Searches {
     return keys.flatMap((key) => this.#all.get(key) ?? []);
   }
 
-  #onReceived(core: CoreView, message: Probe | Chase, now: number): void {
-    const { type, path, passed, ...of } = message;
+  #onReceived(core: CoreView, delivery: Delivery): void {
+    const { type, path, passed, ...of } = delivery.message;
     const search = this.#searchOf(of);
     const isFirstLap = passed === path.length;
     const isAtOrigin = type === 'chase' && partsOf(of.origin).peer === core.core.peer;
-    if (isFirstLap) search.first.push({ message, by: core.core.peer, at: now });
+    if (isFirstLap) search.first.push(delivery);
     // Also record the entries when the probe returns to its origin, because the second lap can
     // reach the origin's own voter without a message.
     if (core.isVoter && (!isFirstLap || isAtOrigin)) {
@@ -95,9 +103,13 @@ export function undecidedAt({ entries }: CoreView): readonly KeptEntry[] {
 export function firstLapEndOf({ first }: Search, cycle: readonly Hop[]): number {
   // Count only the messages along this cycle. A probe also branches to other voters and claims, and
   // those messages can arrive after the lap has ended.
-  const onWay = first.filter(({ by, message: { path, round, type } }) => {
+  const onWay = first.filter(({ from, by, message: { path, round, type } }) => {
     const next = cycle[path.length];
-    const isNext = type === 'probe' ? by === next?.voter : by === next?.peer && round === next.via;
+    if (next === undefined) return false;
+    const isNext =
+      type === 'probe'
+        ? by === next.voter
+        : from === next.voter && by === next.peer && round === next.via;
     return isNext && path.every((hop, at) => isSame(hop, cycle[at]));
   });
   return Math.max(0, ...onWay.map(({ at }) => at));

@@ -31,6 +31,10 @@ test.each([
     'callers wait for each other across groups of voters/3163',
   ],
   [
+    'a deadlock is real even if a second voter reports it after one of its claims has timed out',
+    'other processes appear beside the mesh/509092',
+  ],
+  [
     'a vote that has waited on a full link may have an older floor',
     'jobs run while all voters are replaced/4947',
   ],
