@@ -35,6 +35,10 @@ test.each([
     'other processes appear beside the mesh/509092',
   ],
   [
+    'a rollout finishes if a partition keeps the removed voters away until members is off',
+    'rollout: from three voters to one/56194',
+  ],
+  [
     'a vote that has waited on a full link may have an older floor',
     'jobs run while all voters are replaced/4947',
   ],

@@ -143,7 +143,22 @@ export class Operator {
   /** One step of a rollout: restarts or adds a node, and waits until it is ready. */
   async replace(node: SimNode, release: Release): Promise<void> {
     await this.restart(node, release);
-    await this.until(`${node.id} is not ready`, () => this.assumptions.hasStarted(node));
+    await this.until(`${node.id} is not ready`, () => {
+      return this.assumptions.hasStarted(node) || this.#isRefused(node, release);
+    });
+  }
+
+  /**
+   * Whether the voters have completed the change and must refuse this removed voter. A fault that
+   * disconnects all removed voters for a lease turns `members` off again (rule 16.10).
+   */
+  #isRefused(node: SimNode, release: Release): boolean {
+    const { members, voters } = release;
+    if (this.assumptions.isCalm || members !== '' || voters.includes(node.id)) return false;
+    return [...voters].every((id) => {
+      const voter = this.run.sim.node(id);
+      return this.assumptions.hasStarted(voter) && problemOf(voter, release) === undefined;
+    });
   }
 
   /** Restarts or adds one node, once that does not depend on the network alone. */
