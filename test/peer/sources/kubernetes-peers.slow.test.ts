@@ -171,7 +171,7 @@ test.each([
   const program = `${load}
     const { cache } = process.getBuiltinModule('module').createRequire(process.cwd() + '/');
     const { readFileSync } = process.getBuiltinModule('fs');
-    const isLoaded = () => Object.keys(cache).some((it) => readFileSync(it).includes('PodList'));
+    const isLoaded = () => Object.keys(cache).some((it) => readFileSync(it).includes('"PodList"'));
     const before = isLoaded();
     createPeer(${JSON.stringify({ ...at(a), logger: false })}).then((peer) => {
       process.stdin.resume().on('end', async () => {
