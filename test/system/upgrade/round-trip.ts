@@ -125,8 +125,14 @@ async function requireRecords(mesh: Mesh, dues: number[]): Promise<void> {
 
 /** Each process has one lock, and one of as many permits as there are processes. */
 async function requireHeld(mesh: Mesh): Promise<void> {
+  // An expired lease also frees a permit. Check all holders first, so that a lost lock is not
+  // reported as a permit with two holders.
   for (const name of names) {
-    assert.deepEqual(await mesh.tell(name, 'look'), { held: 1, aborted: 0 });
+    const locks = await mesh.tell(name, 'look');
+    const message = `${name} lost its lock: ${JSON.stringify(locks)}`;
+    assert.deepEqual(locks, { held: 1, aborted: 0 }, message);
+  }
+  for (const name of names) {
     assert(!(await mesh.tell(name, 'hasFreePermit', names.length)), `${name} gets a held permit`);
   }
 }
