@@ -112,6 +112,6 @@ export type DiscoveryOutput =
     }
   | Open
   | SurvivorEnded
-  /** This voter has found that it must give up its vote (rule 13.22). */
+  /** Warns that this peer gives up its vote because it is unlisted (rule 13.22). */
   | { readonly type: 'unlisted' }
   | { readonly type: 'two-meshes'; readonly since: number };
