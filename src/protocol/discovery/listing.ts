@@ -36,8 +36,8 @@ export interface ListingView {
 export interface Listing {
   /** Time from which this peer counts as unlisted. It may be in the future, or `Infinity`. */
   readonly unlistedAt: number;
-  /** Whether the latest list is recent enough that discovery should have included this peer. */
-  readonly isListConclusive: boolean;
+  /** While this peer is unlisted, whether a lookup has shown that a cache is not the cause. */
+  readonly isConfirmed: boolean;
   /** Time at which this peer resigns, unless it is listed or loses its vote first. */
   readonly resignAt: number;
   /**
@@ -70,30 +70,28 @@ export function createListing({ delayMs, platform }: DiscoveryOptions, now: numb
  */
 class NameListing implements Listing {
   unlistedAt: number;
-  isListConclusive = false;
+  /** Whether a lookup result from after `#publishedAt` has omitted this peer. */
+  isConfirmed = false;
   resignAt = Infinity;
   successorsLinkedBy = Infinity;
   seeksSince: number;
   readonly #delayMs: number;
-  /** Time by which discovery must list this peer. */
-  readonly #dueAt: number;
-  /** Whether a lookup result from at least `publishMs` after `#dueAt` has omitted this peer. */
-  #isConfirmed = false;
+  /** Time by which an ordinary instance has appeared in every DNS cache. */
+  readonly #publishedAt: number;
   #safeAt: number;
 
   /** @param isAlwaysListed true in single-host mode */
   constructor(delayMs: number, now: number, isAlwaysListed: boolean) {
     this.#delayMs = delayMs;
-    this.#dueAt = now + delayMs;
+    this.#publishedAt = now + delayMs + publishMs;
     this.#safeAt = now;
     this.seeksSince = now;
     // A peer that gets a vote as soon as it starts needs time to hand it off before its deadline.
-    this.unlistedAt = this.#dueAt - handoffMs;
+    this.unlistedAt = now + delayMs - handoffMs;
     if (isAlwaysListed) this.#onListed();
   }
 
-  onList({ askedAt, extra }: OwnList, { addresses }: OwnState): void {
-    this.isListConclusive ||= askedAt >= this.#dueAt;
+  onList({ extra }: OwnList, { addresses }: OwnState): void {
     // A rival queries the IPv6 records of a DNS name too (rule 13.3).
     if (addresses.some((address) => extra.includes(address))) this.#onListed();
   }
@@ -115,8 +113,8 @@ class NameListing implements Listing {
     const graceMs = own.linkedIds.size === 0 ? Math.min(publishMs, Math.floor(leaseMs / 2)) : 0;
     // A new instance cannot see its address appear while lookups fail. If it resigned, a DNS outage
     // during a deploy would stop the service, because no mesh can bootstrap without a list.
-    this.#isConfirmed ||= lookUps.answeredAt >= this.#dueAt + publishMs;
-    const hasDeadline = isExposed && (this.#isConfirmed || !lookUps.isSourceDown);
+    this.isConfirmed ||= lookUps.answeredAt >= this.#publishedAt;
+    const hasDeadline = isExposed && (this.isConfirmed || !lookUps.isSourceDown);
     this.resignAt = hasDeadline ? this.#safeAt + this.#delayMs + graceMs : Infinity;
     const restrictsHandoff = isExposed && own.now >= this.unlistedAt && mayHaveRival(view);
     this.successorsLinkedBy = restrictsHandoff ? this.#safeAt : Infinity;
@@ -133,7 +131,7 @@ class NameListing implements Listing {
 /** In Kubernetes, each list is current and complete, so a single list shows a removed label. */
 class PodListing implements Listing {
   unlistedAt = Infinity;
-  readonly isListConclusive = true;
+  readonly isConfirmed = true;
   resignAt = Infinity;
   successorsLinkedBy = Infinity;
   readonly seeksSince: number;

@@ -112,6 +112,6 @@ export type DiscoveryOutput =
     }
   | Open
   | SurvivorEnded
-  /** Warns that this peer gives up its vote because it is unlisted (rule 13.22). */
+  /** Warns that this unlisted peer is giving up, or has given up, its vote (rule 13.22). */
   | { readonly type: 'unlisted' }
   | { readonly type: 'two-meshes'; readonly since: number };
