@@ -130,6 +130,20 @@ export const releases: readonly Release[] = [
     api: 'src/peer/api',
     skipped: [],
   },
+  {
+    commit: 'b91cc7a3',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: true,
+    canAskKubernetes: true,
+    canCarryLocks: true,
+    canRenewExited: true,
+    canSaveRuns: true,
+    hasHeldFile: true,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
 ];
 
 /** How much of the output of a failed program is shown. */

@@ -19,6 +19,7 @@ import {
   recordSavedRuns,
   recordSimulation,
   recordSingleHost,
+  withRequestPoints,
 } from './scenarios.ts';
 
 const usage = 'Usage: npm run record-release -- COMMIT, as listed in test/support/released.ts';
@@ -48,7 +49,7 @@ const files = {
   'folder.ndjson.gz': gzipSync(singleHost.trace),
   'history.ndjson': history,
   'peers.ndjson.gz': gzipSync(trace),
-  'plan.json.gz': gzipSync(JSON.stringify(drawPlan(1, {}))),
+  'plan.json.gz': gzipSync(JSON.stringify(withRequestPoints(sim, drawPlan(1, {})))),
   'simulation.ndjson.gz': gzipSync(await recordSimulation(sim)),
 };
 const directories = {

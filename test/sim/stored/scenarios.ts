@@ -139,7 +139,8 @@ export async function recordSingleHost(
 }
 
 /**
- * A single instance makes one attempt, and shuts down. A failed attempt leaves a pending retry.
+ * A single instance succeeds on one night, makes one attempt on the next, and shuts down. A failed
+ * attempt leaves a pending retry.
  *
  * @param build the directory of the bundled package
  * @returns the directory of saved runs
@@ -148,10 +149,14 @@ export function recordSavedRuns(build: string, work: 'complete' | 'fail'): Promi
   const directory = temporaryFolder();
   return JobService.run(directory, async (service) => {
     service.job = storedJob;
+    service.due = storedDue - 86_400_000;
+    service.runClock();
+    await service.start(1, pathToFileURL(join(build, 'index.cjs')).href);
+    await service.waitFor('completed');
+    await service.settle();
     service.work = work;
     service.due = storedDue;
     service.runClock();
-    await service.start(1, pathToFileURL(join(build, 'index.cjs')).href);
     await service.waitFor(work === 'fail' ? 'failed' : 'completed');
     // An attempt that fails while its peer is closing would be saved as interrupted.
     await service.settle();
@@ -160,7 +165,7 @@ export function recordSavedRuns(build: string, work: 'complete' | 'fail'): Promi
   });
 }
 
-/** a holds x and is paused, b gets x and crashes, c gets x, and the scenario throws. */
+/** a holds x and is paused, b gets x and crashes, c gets x and makes a request. The run fails. */
 export async function recordSimulation({ formatTrace, runSim }: typeof Simulator): Promise<string> {
   let text = '';
   const trace = (events: Simulator.Trace): void => {
@@ -174,8 +179,18 @@ export async function recordSimulation({ formatTrace, runSim }: typeof Simulator
     a.resume();
     b.crash();
     await c.peer.acquire('x');
+    await c.run(({ request }) => request(() => {}));
     throw new Error('The scenario fails on purpose');
   });
   await assert.rejects(running, /fails on purpose/);
   return text;
+}
+
+/** Adds the request points, which `drawPlan` never uses. The release validates the result. */
+export function withRequestPoints({ parsePlan }: typeof Simulator, plan: Simulator.Plan): unknown {
+  const act = { do: 'pause', host: 0, forMs: 100 };
+  const steps = ['request made', 'request sent'].map((point) => {
+    return { when: { point, host: 0, nth: 1 }, act };
+  });
+  return parsePlan({ ...plan, steps: [...plan.steps, ...steps] });
 }

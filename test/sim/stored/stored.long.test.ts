@@ -130,6 +130,37 @@ const releases = [
     ],
     hasSavedRuns: true,
   },
+  {
+    commit: 'b91cc7a3',
+    format: 3,
+    grants: 12,
+    state: {
+      incarnation: 388059790629502,
+      mark: 388059817349204,
+      kept: {
+        state: {
+          configuration: { leaseMs: 2000, members: true, voters: ['a', 'b', 'c'] },
+        },
+      },
+    },
+    more: [
+      {
+        name: 'folder',
+        grants: 5,
+        holders: 'vm-248e9e53c6vm-733569b582vm-251750d9c2vm-733569b582',
+        processes: [
+          'vm-248e9e53c6',
+          'vm-248e9e53c6#2',
+          'vm-251750d9c2',
+          'vm-251750d9c2#2',
+          'vm-733569b582',
+          'vm-733569b582#2',
+          'vm-733569b582#3',
+        ],
+      },
+    ],
+    hasSavedRuns: true,
+  },
 ];
 
 function recordsByPlace(text: string): Record<string, unknown> {
@@ -245,6 +276,15 @@ test('the trace of folder that 29054ce6 stored carries an orphan', () => {
   expect(carried).toMatchObject([{ resources: [{ name: 'own' }], isOrphan: true }]);
 });
 
+test.each([
+  ['simulation.ndjson.gz', '"requests":'],
+  ['plan.json.gz', '"request made"'],
+  ['plan.json.gz', '"request sent"'],
+])('the file %s that b91cc7a3 stored contains %s', (name, text) => {
+  const bytes = readFileSync(new URL(`b91cc7a3/${name}`, import.meta.url));
+  expect(String(gunzipSync(bytes))).toContain(text);
+});
+
 const savingReleases = releases.filter(({ hasSavedRuns }) => hasSavedRuns);
 
 // Real processes read these files, so the tests do not depend on how a peer accesses the disk.
@@ -280,6 +320,7 @@ describe.each(savingReleases)('the runs that $commit saved', ({ commit }) => {
       const [job] = (await observer.jobs()).jobs;
       expect(job).toMatchObject({ attempt, fire, intervalMs, lock, next, peer, startedAt });
       expect(job).toMatchObject({ ...expected, tookMs: run.end.afterMs });
+      if (expected.outcome === 'failed') expect(job.lastSuccessAt).toBe(run.prior?.lastSuccessAt);
     });
   });
 
