@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { type Release, releases } from '../../support/released.ts';
 import { isNode, printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
+import { busyService } from './busy/service.ts';
 import type { Case } from './case.ts';
 import { changes } from './changes.ts';
 import { discoveryCases } from './discovery/cases.ts';
@@ -29,6 +31,7 @@ Usage: npm run test:faults -- [FLAG…] [NODE…]
                   scenarios: single faults with a known outcome
                   changes: all kinds of lock, while the voters change 100 times
                   jobs: a week of a nightly job, and 5,000 jobs that are due at once
+                  busy: a service with a saturated thread pool, through restarts
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
                   ordinary-day: deploys, pauses and NAT, which must not stop the mesh
@@ -42,6 +45,7 @@ Usage: npm run test:faults -- [FLAG…] [NODE…]
   --only TEXT     runs the cases whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
+  --release ID    runs busy on the release with this commit, for comparison
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
   --trace DIR     where real peers without discover record their steps, for lockmesh trace
   NODE            up to five Node executables, which the processes use in turn
@@ -52,6 +56,7 @@ const options = {
   ...selectionFlags,
   defaults: { type: 'boolean' },
   little: { type: 'boolean' },
+  release: { type: 'string' },
   seconds: { type: 'string' },
   seed: { type: 'string', default: String(randomInt(1e6)) },
   suite: { type: 'string', default: 'random' },
@@ -99,6 +104,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
     ['jobs', [jobWeek(1), jobWeek(2), { ...real(manyJobs), isHeavy: true }]],
+    ['busy', [busyService(releaseOf(values.release, suite))]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', discoveryCases(plan)],
     ['ordinary-day', ordinaryDay(plan)],
@@ -110,6 +116,16 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
   const runs = suites.get(suite);
   assert(runs, `--suite must be one of ${[...suites.keys()].join(', ')}, received "${suite}"`);
   return { runs: select(runs, values, 'Each --suite has its own cases.'), seed, suite };
+}
+
+function releaseOf(commit: string | undefined, suite: string): Release | undefined {
+  if (commit === undefined) return undefined;
+  assert(suite === 'busy', `The suite ${suite} runs only the current code. Remove --release`);
+  const usable = releases.filter(({ canSaveRuns }) => canSaveRuns);
+  const release = usable.find((it) => it.commit === commit);
+  const commits = usable.map((it) => it.commit).join(', ');
+  assert(release, `--release must be one of ${commits}, received "${commit}"`);
+  return release;
 }
 
 function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {
