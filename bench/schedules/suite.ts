@@ -1,4 +1,4 @@
-/** The suite schedules: the cost of jobs that are due together, compared with release 0.4.0. */
+/** The suite schedules: the cost of jobs that are due together, compared with release 0.5.0. */
 
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
@@ -11,8 +11,8 @@ import { ratio, takeRound } from '../steps.ts';
 import { aligned, fixed } from '../text.ts';
 import { dueTimes, measureDueTimes } from './measure.ts';
 
-/** The last release that saved runs with synchronous calls. */
-const baseline = '29054ce6';
+/** The last release that saved runs through the thread pool. */
+const baseline = 'b91cc7a3';
 
 export async function runSchedules(
   { measures, quick, rounds: roundCount }: ScheduleFlags,
@@ -62,6 +62,6 @@ export async function runSchedules(
   });
   const head = ['in ms', 'longest turn', baseline, 'CPU', baseline, 'CPU ratio', 'CPU per job'];
   say(`\n${aligned([head, ...rows])}`);
-  say('Goals for 2,000 jobs: no turn over 500 ms, and a CPU ratio of at most 1.5.');
+  say('Goals for 2,000 jobs: no turn over 500 ms, and a CPU ratio of at most 1.1.');
   return { medians };
 }

@@ -4,6 +4,7 @@ import type { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import { describeNames } from '../api/words.ts';
 import { after } from '../runtime/alarm.ts';
+import { createController } from '../runtime/listen.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
 import type { Call } from './call.ts';
@@ -17,12 +18,18 @@ export class Drain {
   readonly #grants: Grants;
   /** Locks of callbacks that may be awaiting `close()`. The drain does not wait for them. */
   readonly #exemptGrants: Grant[] = [];
+  readonly #end = createController();
   /** Number of pending calls that make several claims in sequence. */
   #multiClaimCalls = 0;
 
   constructor(waiting: Table<ClaimId, Call>, grants: Grants) {
     this.#waiting = waiting;
     this.#grants = grants;
+  }
+
+  /** Aborts when the peer stops waiting for calls. */
+  get ended(): AbortSignal {
+    return this.#end.signal;
   }
 
   /** Makes the drain wait for `call`, even between its claims. */
@@ -65,6 +72,7 @@ export class Drain {
    */
   async abortAndRelease(): Promise<void> {
     const { context, held, unfinished } = this.#grants;
+    this.#end.abort(null);
     for (const grant of [...held.values()]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
       grant.end(context.life.closedError(`Cannot keep ${describeNames(grant.names)}`));

@@ -7,7 +7,7 @@
  */
 export const isOldBun: boolean = /^1\.[0-4]\./.test(process.versions.bun ?? '');
 
+export const isNode: boolean = !('bun' in process.versions || 'deno' in process.versions);
+
 /** Whether `getActiveResourcesInfo` lists running file operations, child processes and threads. */
-export const listsActiveResources: boolean = !(
-  'bun' in process.versions || 'deno' in process.versions
-);
+export const listsActiveResources: boolean = isNode;

@@ -1,28 +1,22 @@
-/**
- * Stores saved job runs in a directory on disk. No call blocks the event loop, and all peers in a
- * thread together use at most two threads of the pool: one to flush, and one for everything else.
- */
+/** Stores saved job runs in a directory on disk, without blocking the event loop. */
 
-import { fdatasync, mkdir, readdir } from 'node:fs';
-import { type FileHandle, open, rmdir, unlink } from 'node:fs/promises';
+import { fdatasync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { join, sep } from 'node:path';
+import { promisify } from 'node:util';
 import { codeOf } from '../api/words.ts';
-import { DiskQueue } from './disk-queue.ts';
-import { nodeTimers } from './node-timers.ts';
-import { called, OpenFiles } from './open-files.ts';
+import { DiskThread } from './disk-thread.ts';
 import type { Directory } from './runtime.ts';
 
-const disk = new DiskQueue((ms, callback) => nodeTimers.setTimeout(callback, ms).unref());
-
-const files = new OpenFiles();
-const openMs = 500;
-let isCloseDue = false;
-
-/** Flushes have no time limit, because no job waits for them, and a healthy one can be slow. */
+/**
+ * Even a healthy flush can be slow, and no job must wait behind it. The flushes of all peers
+ * therefore share one thread of libuv's pool.
+ */
 let lastFlush: Promise<unknown> = Promise.resolve();
 
 export class RunDirectory implements Directory {
   readonly path: string;
+  readonly #disk = new DiskThread();
 
   /** @param parent the value of `discover` */
   constructor(parent: string) {
@@ -31,7 +25,7 @@ export class RunDirectory implements Directory {
 
   async list(name: string): Promise<readonly string[]> {
     try {
-      return await disk.run(() => called<string[]>((done) => readdir(this.#pathOf(name), done)));
+      return await this.#disk.call('readdir', this.#pathOf(name));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return [];
       throw error;
@@ -39,24 +33,25 @@ export class RunDirectory implements Directory {
   }
 
   read(name: string): Promise<string> {
-    return disk.run(() => files.read(this.#pathOf(name)).finally(closeFilesSoon));
+    return this.#disk.call('readFile', this.#pathOf(name), 'utf8');
   }
 
   /** Never creates the discovery directory, because only discovery checks its owner and mode. */
   async createDirectory(name: string): Promise<void> {
-    // If the directory was deleted, a new file can get the name of one that is still open.
-    files.retire(`${this.#pathOf(name)}/`);
     try {
-      await createIfMissing(this.#pathOf(name));
+      await this.#createIfMissing(this.#pathOf(name));
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') throw error;
-      await createIfMissing(this.path);
-      await createIfMissing(this.#pathOf(name));
+      await this.#createIfMissing(this.path);
+      await this.#createIfMissing(this.#pathOf(name));
     }
   }
 
   append(name: string, text: string): Promise<void> {
-    return disk.run(() => files.append(this.#pathOf(name), text));
+    return this.#disk.call('appendFile', this.#pathOf(name), text, {
+      encoding: 'utf8',
+      mode: 0o600,
+    });
   }
 
   flush(name: string): Promise<void> {
@@ -70,11 +65,23 @@ export class RunDirectory implements Directory {
   }
 
   remove(name: string): Promise<void> {
-    return disk.run(() => unlink(this.#pathOf(name)));
+    return this.#disk.call('unlink', this.#pathOf(name));
   }
 
   removeDirectory(name: string): Promise<void> {
-    return disk.run(() => rmdir(this.#pathOf(name)));
+    return this.#disk.call('rmdir', this.#pathOf(name));
+  }
+
+  close(): void {
+    this.#disk.close();
+  }
+
+  async #createIfMissing(path: string): Promise<void> {
+    try {
+      await this.#disk.call('mkdir', path, 0o700);
+    } catch (error) {
+      if (codeOf(error) !== 'EEXIST') throw error;
+    }
   }
 
   #pathOf(name: string): string {
@@ -85,33 +92,11 @@ export class RunDirectory implements Directory {
 async function sync(file: FileHandle): Promise<void> {
   // Yarn's Plug'n'Play implements only the first call, and Node's permission model allows at most
   // the second. If it denies both, the flush is left to the operating system.
-  for (const call of [() => called<void>((done) => fdatasync(file.fd, done)), () => file.sync()]) {
+  for (const call of [() => promisify(fdatasync)(file.fd), () => file.sync()]) {
     try {
       return await call();
     } catch (error) {
       if (codeOf(error) !== 'ERR_ACCESS_DENIED') throw error;
     }
   }
-}
-
-async function createIfMissing(path: string): Promise<void> {
-  try {
-    await disk.run(() => called<void>((done) => mkdir(path, 0o700, done)));
-  } catch (error) {
-    if (codeOf(error) !== 'EEXIST') throw error;
-  }
-}
-
-/** Closes the open files shortly, so that a long job does not append to a deleted file. */
-function closeFilesSoon(): void {
-  if (isCloseDue) return;
-  isCloseDue = true;
-  nodeTimers.setTimeout(closeFiles, openMs).unref();
-}
-
-async function closeFiles(): Promise<void> {
-  const closing = Array.from({ length: files.size }, () => disk.run(() => files.closeOne()));
-  await Promise.allSettled(closing);
-  isCloseDue = false;
-  if (files.size > 0) closeFilesSoon();
 }

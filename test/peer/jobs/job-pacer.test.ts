@@ -1,7 +1,9 @@
-/** The pacer on the real event loop, with a manual clock. */
+/** The pacer on the real event loop. */
 
 import { expect, test } from 'vitest';
+import { createPeer } from '../../../src/peer/create-peer.ts';
 import { JobPacer } from '../../../src/peer/jobs/schedules/job-pacer.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { gate } from '../../support/waiting.ts';
 import { World } from '../../support/world.ts';
 
@@ -24,6 +26,26 @@ test.each([
   };
   await Promise.all(Array.from({ length: 200 }, job));
   expect(counts.inTurnMax).toBe(expected);
+});
+
+// The test above imitates a job. Only real schedules show whether the work follows its admission
+// immediately, or first waits for a save that finishes together with others.
+test('with saved runs, the event loop turns between jobs that block it', async () => {
+  await using peer = await createPeer({
+    discover: temporaryFolder(),
+    lease: 60_000,
+    logger: false,
+  });
+  const events = [];
+  const finished = gate();
+  const work = () => {
+    events.push('job');
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
+    setImmediate(() => events.push('turn') === 60 && finished.open());
+  };
+  for (let job = 0; job < 30; job++) peer.schedule(`job ${job}`, 1e12, work, { catchUp: 1e12 });
+  await finished.opened;
+  expect(events.join()).not.toContain('job,job,job');
 });
 
 test('claims wait while the disk has a backlog, but lock holders do not', async () => {

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { RunDirectory } from '../../../src/peer/runtime/run-directory.ts';
 import { isWindows } from '../../support/systems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -14,6 +14,7 @@ const hang = () => gate().opened;
 
 function host() {
   const runDirectory = new RunDirectory(temporaryFolder());
+  onTestFinished(() => runDirectory.close());
   const { path } = runDirectory;
   const flush = vi.spyOn(runDirectory, 'flush');
   const append = vi.spyOn(runDirectory, 'append');
@@ -303,6 +304,6 @@ test.each(['list', 'append'])('a slow %s call does not use up maxHold', async (c
   await mesh.world.advance(1_000);
   runDirectory[call] = hang;
   await mesh.world.advance(70_000);
-  expect(starts).toEqual([call === 'list' ? '60#1 at 62' : '60#1 at 61']);
+  expect(starts).toEqual(['60#1 at 61']);
   expect(new Set(warnings().map(({ type }) => type))).toEqual(new Set(['records']));
 });

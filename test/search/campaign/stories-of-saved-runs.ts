@@ -3,7 +3,6 @@
 import type { Schedule, ScheduleOptions } from '../../../src/peer/api/schedule.ts';
 import { healthAfter } from '../../../src/peer/jobs/records/job-health.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
-import { DiskQueue } from '../../../src/peer/runtime/disk-queue.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Process } from '../../../src/sim/world/process.ts';
 import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
@@ -75,27 +74,28 @@ class Job {
   }
 }
 
-/** Gives each new process the real disk queue. @returns a function that stalls the disk */
-function stallingDisk({ sim }: DeployedRun): (ms: number) => void {
+/**
+ * Delays the disk calls of each new process by `callMs`.
+ *
+ * @returns a function that stalls the disk
+ */
+function stallingDisk({ sim }: DeployedRun, callMs = 0): (ms: number) => void {
   const files = runFilesOf(sim);
   if (files === undefined) throw new Error('The story needs single-host mode');
   const directoryOf = files.directoryOf.bind(files);
   let stalledUntil = 0;
   files.directoryOf = (actor) => {
     const sleep = (ms: number, callback: () => void) => (actor as Process).sleep(ms, callback);
-    const queue = new DiskQueue(sleep);
-    const queued = <T>(call: () => Promise<T>): Promise<T> => {
-      return queue.run(async () => {
-        await new Promise<void>((resolve) => sleep(Math.max(0, stalledUntil - sim.now), resolve));
-        return call();
-      });
+    const delayed = async <T>(call: () => Promise<T>): Promise<T> => {
+      await new Promise<void>((done) => sleep(Math.max(callMs, stalledUntil - sim.now), done));
+      return call();
     };
     const directory = directoryOf(actor);
     return {
       ...directory,
-      list: (name) => queued(() => directory.list(name)),
-      read: (name) => queued(() => directory.read(name)),
-      append: (name, text) => queued(() => directory.append(name, text)),
+      list: (name) => delayed(() => directory.list(name)),
+      read: (name) => delayed(() => directory.read(name)),
+      append: (name, text) => delayed(() => directory.append(name, text)),
     };
   };
   return (ms) => {
@@ -133,6 +133,36 @@ export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
     await job.restart(() => stall(run.ms(3, 12)));
     await job.atSecond(3);
     job.requireStarts(before + 2);
+  }),
+  // Every read takes too long, so each run is saved after its lock is released (rule 15.26).
+  'schedule-slow-disk': story(async (run, job) => {
+    stallingDisk(run, run.sim.random.pick([1_100, 1_500, 2_000]));
+    job.when = minuteMs;
+    await job.deploy();
+    await job.atSecond(59);
+    const before = job.starts.length;
+    await job.atSecond(2);
+    job.requireStarts(before + 1);
+    await job.atSecond(20);
+    await job.restart();
+    await job.atSecond(55);
+    await job.restart(() => job.atSecond(5));
+    await job.atSecond(50);
+    job.requireStarts(before + 2);
+  }),
+  // The disk is still stalled when an instance begins to close (rule 15.26).
+  'schedule-saved-in-drain': story(async (run, job) => {
+    const stall = stallingDisk(run);
+    job.when = minuteMs;
+    await job.deploy(2);
+    await job.atSecond(59);
+    const before = job.starts.length;
+    stall(run.sim.random.pick([7_000, 10_000, 13_000]));
+    await job.atSecond(4);
+    await run.pick('member').run(({ peer }) => peer.close({ drain: 10_000 }));
+    await job.restart();
+    await job.atSecond(40);
+    job.requireStarts(before + 1);
   }),
   // Two retries and the extra attempt follow a restart with a new timetable (rules 15.15, 15.20).
   'schedule-moved-with-retries': story(async (run, job) => {

@@ -107,6 +107,14 @@ export async function withLock<T>(
   }
 }
 
+/**
+ * Returns whether the lock still allows writes. Unlike `lock.held`, this stays true while a closing
+ * peer waits for the work (rule 15.17).
+ */
+export function isWritable({ grant: { claim, id, owner } }: HeldLock): boolean {
+  return owner.held.has(id) && owner.context.core.driver.holds(claim);
+}
+
 export class RecordAccess {
   readonly #context: PeerContext;
   /** Pending requests, oldest first, so that one timer is enough for all their timeouts. */

@@ -4,7 +4,7 @@
  */
 
 import { Table } from '../../../protocol/collections/table.ts';
-import type { Runtime } from '../../runtime/runtime.ts';
+import type { Runtime, Timer } from '../../runtime/runtime.ts';
 
 /**
  * The stages in priority order, which is the reverse of the order in which a job passes them. A job
@@ -29,14 +29,19 @@ const turnMsMax = 10;
  */
 const diskTasks = { min: 8, max: 32 };
 
+/** Maximum total time that one burst of claims waits for the disk (rule 15.26). */
+const diskWaitMsMax = 250;
+
 export class JobPacer {
   readonly #runtime: Runtime;
   readonly #queues = stages.map(() => new Table<number, () => void>());
   #lastId = 0;
   #isScheduled = false;
   #diskTasks = 0;
-  /** The queues from which stages are admitted. */
-  #openQueues = this.#queues;
+  #isDiskBusy = false;
+  #diskWaitLeftMs = diskWaitMsMax;
+  /** Set while stages are waiting, but the disk keeps all of them from being admitted. */
+  #diskWait: { readonly startedAt: number; readonly timer: Timer } | null = null;
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -52,16 +57,21 @@ export class JobPacer {
 
   /** Counts a read or save, so that jobs wait for a slow disk before their `maxHold` starts. */
   async onDisk<T>(task: Promise<T>): Promise<T> {
-    if (++this.#diskTasks === diskTasks.max)
-      this.#openQueues = this.#queues.slice(0, stages.indexOf('claim'));
+    if (++this.#diskTasks === diskTasks.max) this.#isDiskBusy = true;
     try {
       return await task;
     } finally {
       if (--this.#diskTasks === diskTasks.min) {
-        this.#openQueues = this.#queues;
+        this.#isDiskBusy = false;
         this.#scheduleTurn();
       }
     }
+  }
+
+  /** The queues from which stages are admitted. */
+  get #openQueues(): readonly Table<number, () => void>[] {
+    const holdsClaims = this.#isDiskBusy && this.#diskWaitLeftMs > 0;
+    return holdsClaims ? this.#queues.slice(0, stages.indexOf('claim')) : this.#queues;
   }
 
   /**
@@ -70,9 +80,11 @@ export class JobPacer {
    */
   #scheduleTurn(): void {
     if (this.#isScheduled) return;
+    this.#endDiskWait();
     const waiting = this.#openQueues.reduce((sum, { size }) => sum + size, 0);
     const slots = Math.min(waiting * stagesPerJob, slotsMax);
     this.#isScheduled = slots > 0;
+    if (slots === 0) return this.#onIdle();
     let deadline: number | undefined;
     for (let slot = 1; slot <= slots; slot++) {
       this.#runtime.endOfTurn(() => {
@@ -84,6 +96,24 @@ export class JobPacer {
         this.#scheduleTurn();
       });
     }
+  }
+
+  #onIdle(): void {
+    if (this.#queues.every(({ size }) => size === 0)) {
+      this.#diskWaitLeftMs = diskWaitMsMax;
+      return;
+    }
+    const timer = this.#runtime.setTimer(Math.ceil(this.#diskWaitLeftMs), () =>
+      this.#scheduleTurn(),
+    );
+    this.#diskWait = { startedAt: this.#runtime.monotonic(), timer };
+  }
+
+  #endDiskWait(): void {
+    if (this.#diskWait === null) return;
+    this.#diskWaitLeftMs -= this.#runtime.monotonic() - this.#diskWait.startedAt;
+    this.#diskWait.timer.cancel();
+    this.#diskWait = null;
   }
 
   #admitNext(): void {

@@ -63,7 +63,7 @@ export class MeshSchedule implements RunnableSchedule {
 
   /** The run that this peer last saw in the job's file, for the monitoring tools. */
   get saved(): LastRun | null {
-    return this.#record.saved;
+    return this.#record.file?.saved ?? null;
   }
 
   run(): Promise<void> {
@@ -89,8 +89,8 @@ export class MeshSchedule implements RunnableSchedule {
     const { catchUpMs, retries, timetable } = this.#job;
     const until = timetable(this.#calledAt).next;
     // A due time that precedes `schedule()` can run only with `catchUp` or `retries` (rule 15.16).
-    // An unreadable file is reread under the lock, because a save may be in progress.
-    const needsLock = (catchUpMs ?? 0) > 0 || retries > 0 || (await this.#record.preload());
+    const needsLock = (catchUpMs ?? 0) > 0 || retries > 0;
+    if (!needsLock) void this.#preload();
     let sleep: Sleep = { ms: needsLock ? 0 : never, until };
     while (!this.#stop.signal.aborted) {
       try {
@@ -103,6 +103,11 @@ export class MeshSchedule implements RunnableSchedule {
         sleep = { ms: blockedMs, until: never };
       }
     }
+  }
+
+  async #preload(): Promise<void> {
+    // An unreadable file is reread under the lock, because a save may be in progress.
+    if (await this.#record.file?.preload()) this.#wake?.();
   }
 
   async #runManually(): Promise<void> {

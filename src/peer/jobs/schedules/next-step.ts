@@ -196,6 +196,10 @@ export function supersedes(saved: LastRun, voted: LastRun | null, now: number): 
   return (dueOf(saved) - dueOf(voted) || (saved.attempt ?? 0) - (voted.attempt ?? 0)) > 0;
 }
 
+export function isSameAttempt(one: LastRun | null, other: LastRun | null): boolean {
+  return one?.peer === other?.peer && one?.fire === other?.fire && one?.attempt === other?.attempt;
+}
+
 function isFarAhead(run: LastRun, now: number): boolean {
   return dueOf(run) > now + aheadMsMax;
 }

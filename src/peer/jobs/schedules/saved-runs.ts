@@ -21,6 +21,12 @@ import { unsavedWarning } from './schedule-warnings.ts';
 const fileLengthMax = 2_800;
 
 /**
+ * The same limit for a writer that has read the file without the lock. It is much higher, because
+ * the current holder may have found room in that file, and may still append to it.
+ */
+const unlockedLengthMax = 65_536;
+
+/**
  * Maximum number of queued flushes, because a flush costs as much as a run. The operating system
  * flushes any further appends.
  */
@@ -42,6 +48,8 @@ export interface RunLog {
   readonly latest: SavedRun | null;
   /** Number of the file to append to; `null` if a read error makes the right file uncertain. */
   readonly target: number | null;
+  /** Sequence number for the lines to append. */
+  readonly sequence: number;
   /** Numbers of the existing files, in descending order. */
   readonly numbers: readonly number[];
   readonly unreadable: { readonly path: string; readonly error: unknown } | null;
@@ -75,8 +83,12 @@ export class SavedRuns {
     return createHash('sha256').update(names).digest('hex').slice(0, 32);
   }
 
-  /** Reads a job's latest saved run, and chooses the file to append to. Never rejects. */
-  async read(hash: string): Promise<RunLog> {
+  /**
+   * Reads a job's latest saved run, and chooses the file to append to. Never rejects.
+   *
+   * @param isLocked returns whether the caller still holds the job's lock
+   */
+  async read(hash: string, isLocked: () => boolean = () => false): Promise<RunLog> {
     let unreadable: RunLog['unreadable'] = null;
     let name = hash;
     const onError = (error: unknown): void => {
@@ -97,7 +109,8 @@ export class SavedRuns {
         const text = await this.#directory.read(name);
         latest = latestSavedRun(text, onError);
         // A full or damaged file stays that way, so later holders avoid it and it can be deleted.
-        const hasRoom = text === '' || (unreadable === null && text.length < fileLengthMax);
+        const lengthMax = isLocked() ? fileLengthMax : unlockedLengthMax;
+        const hasRoom = text === '' || (unreadable === null && text.length < lengthMax);
         // Avoid an abandoned file too, because `#sweep` may be about to delete it.
         if (hasRoom && number === numbers[0] && !this.#isAbandoned(latest)) target = number;
       } catch (error) {
@@ -106,20 +119,23 @@ export class SavedRuns {
       }
       if (latest !== null) break;
     }
-    return { hash, latest, target, numbers, unreadable };
+    // Without the lock, a higher number could outrank a later holder's line. An equal number leaves
+    // the decision to the tokens.
+    const sequence = (latest?.sequence ?? 0) + (isLocked() ? 1 : 0);
+    return { hash, latest, target, sequence, numbers, unreadable };
   }
 
   /** Returns the log of a job whose files are unknown. */
   unreadableLog(hash: string, error: unknown): RunLog {
     const unreadable = { path: `${this.#directory.path}/${hash}`, error };
-    return { hash, latest: null, target: null, numbers: [], unreadable };
+    return { hash, latest: null, target: null, sequence: 0, numbers: [], unreadable };
   }
 
   /**
    * Appends a run to the log, and never rejects. However long this process pauses, its line cannot
    * outrank a later holder's, which has at least the same `sequence` and a greater token.
    *
-   * @param log must have been read while `lock` was held
+   * @param log must have been read after `lock` was granted
    * @returns whether the line was written
    */
   async save(
@@ -127,9 +143,8 @@ export class SavedRuns {
     lock: { name: string; token: number },
     run: LastRun | null,
   ): Promise<boolean> {
-    const { hash, latest, numbers, target } = log;
+    const { hash, numbers, sequence, target } = log;
     const { name: job, token } = lock;
-    const sequence = (latest?.sequence ?? 0) + 1;
     const savedAt = Math.floor(this.#context.runtime.wall());
     const line = formatSavedRun({ sequence, token, savedAt, run });
     try {

@@ -11,17 +11,19 @@ import { dateOf } from '../../runtime/iso-time.ts';
 import { describeFailure, errorMax } from '../records/describe-failure.ts';
 import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
+import { isWritable } from '../records/record-access.ts';
 import {
   type Attempt,
   type AttemptStep,
   attemptsAllowed,
+  isSameAttempt,
   nextStep,
   priorFireAfter,
   retryDelayOf,
   withNext,
 } from './next-step.ts';
 import { whileOverdue } from './overdue.ts';
-import { isSameAttempt, type ScheduleRecord } from './schedule-record.ts';
+import type { ScheduleRecord } from './schedule-record.ts';
 import {
   delayedWarning,
   failedWarning,
@@ -89,7 +91,7 @@ export class ScheduleRunner {
       policy: this.#job,
       prefersOthers: this.#prefersOthers(last),
       isManual: manual !== null,
-      isUnsaved: this.#record.saved?.end === null,
+      isUnsaved: this.#record.file?.saved?.end === null,
     });
     switch (step.type) {
       case 'backoff':
@@ -97,9 +99,9 @@ export class ScheduleRunner {
         // A write would restart a backoff, and the retry updates `next` anyway.
         const run = step.type === 'sleep' ? withNext(last, until) : last;
         // The run may be missing from the file, if a peer before 0.4.0 ran it or the disk was full.
-        await this.#record.save(lock, run);
+        await this.#record.file?.save(lock, run);
         if (run !== last) await this.#record.write(lock, run);
-        return { ms: Math.min(step.ms, this.#record.saveAgainMs), until };
+        return { ms: Math.min(step.ms, this.#record.file?.saveAgainMs ?? never), until };
       }
       case 'postponed':
         warner.warnSeldom(postponedWarning(step.by), 'postponed');
@@ -110,7 +112,10 @@ export class ScheduleRunner {
       case 'attempt': {
         const run = this.#createAttempt(step, last, now);
         const { end } = await this.#attempt(stepContext, last, run);
-        return { ms: end?.outcome === 'failed' ? 0 : this.#record.saveAgainMs, until };
+        return {
+          ms: end?.outcome === 'failed' ? 0 : (this.#record.file?.saveAgainMs ?? never),
+          until,
+        };
       }
       default:
         return unreachable(step);
@@ -149,12 +154,13 @@ export class ScheduleRunner {
   async #attempt(stepContext: StepContext, last: LastRun | null, run: Attempt): Promise<Attempt> {
     const { lock, manual, stop } = stepContext;
     await this.#record.write(lock, run);
+    if (!stop.aborted) await this.#record.file?.save(lock, run);
+    // This must be the last wait. The saves of many jobs can finish in one turn (rule 15.24).
     await this.#context.pacer.admit('work');
     if (run.attempt === 1 && manual === null) this.#reportDelay(stepContext, last, run);
-    if (!stop.aborted) await this.#record.save(lock, run);
     if (stop.aborted) {
       // Undo the write, so that a different instance can make this attempt (rule 15.17).
-      await this.#record.save(lock, last);
+      await this.#record.file?.save(lock, last);
       await this.#record.write(lock, last);
       throw stop.reason;
     }
@@ -162,7 +168,7 @@ export class ScheduleRunner {
     const ended = await this.#work(stepContext, run);
     this.#unrecorded = ended;
     // If the lock is lost, leave it to the next holder to record the failure.
-    if (ended.end?.outcome === 'failed' && !this.#record.isWritable(lock)) return ended;
+    if (ended.end?.outcome === 'failed' && !isWritable(lock)) return ended;
     await this.#recordEnd(lock, ended);
     return ended;
   }
@@ -201,7 +207,7 @@ export class ScheduleRunner {
    * outcome or the job's file contains it.
    */
   #withEnd(stepContext: StepContext, run: Attempt, ageMs: number): LastRun {
-    const known = [this.#unrecorded, this.#record.saved].find((each) => {
+    const known = [this.#unrecorded, this.#record.file?.saved].find((each) => {
       return each?.end && isSameAttempt(each, run);
     });
     if (known) return known;
@@ -214,7 +220,7 @@ export class ScheduleRunner {
 
   /** Records the outcome, in the file first, because all voters may be closing (rule 15.20). */
   async #recordEnd(lock: HeldLock, ended: LastRun): Promise<void> {
-    await this.#record.save(lock, ended);
+    await this.#record.file?.save(lock, ended);
     await this.#record.write(lock, ended);
     this.#unrecorded = null;
     this.#context.runtime.meter?.onOccurrence(this.#job.name, ended.end?.outcome ?? 'failed');

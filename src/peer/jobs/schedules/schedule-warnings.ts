@@ -39,7 +39,7 @@ export function interruptedError(peer: string, hasMaxHold: boolean): Error {
 }
 
 export function slowDiskError(): Error {
-  const message = "the disk or Node's thread pool is too slow for the job's maxHold";
+  const message = 'the disk did not respond in time, so the job continued without waiting for it';
   return Object.assign(new Error(message), { code: 'ETIMEDOUT' });
 }
 

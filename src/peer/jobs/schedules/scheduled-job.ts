@@ -1,5 +1,6 @@
 /** Types shared by the classes that implement a schedule. */
 
+import type { Table } from '../../../protocol/collections/table.ts';
 import type { ScheduledRun } from '../../api/schedule.ts';
 import type { JobContext } from '../records/record-access.ts';
 import type { JobPacer } from './job-pacer.ts';
@@ -19,4 +20,6 @@ export interface ScheduleContext extends JobContext {
   readonly pacer: JobPacer;
   /** `null` unless the peer is in single-host mode. */
   readonly savedRuns: SavedRuns | null;
+  /** The files that have a pending save, by job hash. Their schedules may have stopped. */
+  readonly unsaved: Table<string, { saveWithinDrain(): void }>;
 }

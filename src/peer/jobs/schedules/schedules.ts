@@ -38,7 +38,7 @@ export class Schedules {
     const savedRuns = runtime.runDirectory
       ? new SavedRuns(context, runtime.runDirectory, pacer)
       : null;
-    this.#context = { ...context, pacer, savedRuns };
+    this.#context = { ...context, pacer, savedRuns, unsaved: new Table() };
   }
 
   /** Returns the schedules that have not been stopped. */
@@ -80,6 +80,7 @@ export class Schedules {
   /** Stops all schedules. A running attempt continues while the peer drains. */
   close(): void {
     for (const schedule of this.#byName.values()) void schedule.stop();
+    for (const file of this.#context.unsaved.values()) file.saveWithinDrain();
   }
 
   #warnIfAmbiguous(job: string, when: string | number): void {

@@ -1,0 +1,107 @@
+/**
+ * Runs file system calls on a dedicated thread. In libuv's pool, each call would wait behind the
+ * application's tasks, such as password hashes, and a stalled disk would take the application's
+ * threads (rule 15.26).
+ */
+
+import fs from 'node:fs';
+import type { Worker } from 'node:worker_threads';
+import { Table } from '../../protocol/collections/table.ts';
+import { runOutside } from './node-runtime.ts';
+import { isNode } from './other-runtimes.ts';
+
+type Method = 'appendFile' | 'mkdir' | 'readdir' | 'readFile' | 'rmdir' | 'unlink';
+
+interface Call {
+  readonly method: Method;
+  readonly args: readonly unknown[];
+  settle(error: unknown, value?: unknown): void;
+}
+
+type Response = readonly [id: number, error: { message: string } | null, value?: unknown];
+
+/**
+ * The thread's program. It is a string, so that it needs no file that a bundler could omit or a
+ * deploy could delete. It sends an error as a plain object, because a cloned error loses its code.
+ */
+const program = `
+  const fs = require('node:fs');
+  const { parentPort } = require('node:worker_threads');
+  parentPort.on('message', (call) => {
+    if (call === null) return parentPort.close();
+    const [id, method, args] = call;
+    try {
+      parentPort.postMessage([id, null, fs[method + 'Sync'](...args)]);
+    } catch (error) {
+      parentPort.postMessage([id, { ...error, message: error.message }]);
+    }
+  });`;
+
+let lastPoolCall: Promise<unknown> = Promise.resolve();
+
+export class DiskThread {
+  readonly #pending = new Table<number, Call>();
+  /** `undefined` until the first call, and `null` if calls must use the pool instead. */
+  #worker: Worker | null | undefined;
+  #lastId = 0;
+
+  /** Calls a function of `node:fs`. There is no time limit. */
+  call<T>(method: Method, ...args: readonly unknown[]): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const call: Call = {
+        method,
+        args,
+        settle: (error, value) => (error ? reject(error) : resolve(value as T)),
+      };
+      if (this.#worker === undefined) this.#worker = this.#start();
+      if (this.#worker === null) return callInPool(call);
+      this.#pending.set(++this.#lastId, call);
+      this.#worker.postMessage([this.#lastId, method, args]);
+    });
+  }
+
+  /** Lets the thread exit after its pending calls. */
+  close(): void {
+    this.#worker?.postMessage(null);
+    this.#worker = null;
+  }
+
+  #start(): Worker | null {
+    const worker = runOutside(createWorker);
+    if (worker === null) return null;
+    worker.on('message', ([id, error, value]: Response) => {
+      this.#pending.delete(id)?.settle(error && Object.assign(new Error(), error), value);
+    });
+    // An error is followed by `exit`.
+    worker.on('error', () => {});
+    worker.on('exit', () => {
+      this.#worker = null;
+      for (const call of this.#pending.values()) callInPool(call);
+      this.#pending.clear();
+    });
+    // A referenced thread would also count as work that may outlive the process (rule 13.16).
+    worker.unref();
+    return worker;
+  }
+}
+
+function createWorker(): Worker | null {
+  // The thread does not inherit Node's flags, so it would escape the permission model.
+  if (!isNode || process.permission !== undefined) return null;
+  try {
+    // Bundlers treat the first argument of an imported `Worker` as a path.
+    const threads = process.getBuiltinModule('node:worker_threads');
+    // Without flags and `NODE_OPTIONS`, the thread does not load the application's preload scripts.
+    const isolation = { env: {}, execArgv: [], stderr: true, stdout: true };
+    return new threads.Worker(program, { ...isolation, eval: true, name: 'lockmesh' });
+  } catch {
+    // The process has reached its limit of threads or files.
+    return null;
+  }
+}
+
+/** Runs the calls of all peers one at a time, so that a stalled disk takes only one thread. */
+function callInPool({ args, method, settle }: Call): void {
+  const start = () => Reflect.apply(fs.promises[method], fs.promises, args);
+  lastPoolCall = lastPoolCall.then(start).then((value) => settle(null, value), settle);
+}

@@ -1,0 +1,49 @@
+/** File system calls on the dedicated thread, and in the pool if there is no such thread. */
+
+import { join } from 'node:path';
+import threads from 'node:worker_threads';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { DiskThread } from '../../../src/peer/runtime/disk-thread.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+const { Worker } = threads;
+
+class Unavailable {
+  constructor() {
+    throw new Error('EAGAIN');
+  }
+}
+
+class Crashing {
+  constructor() {
+    const worker = new Worker('throw new Error("crash")', { eval: true });
+    for (const name of ['on', 'postMessage', 'unref']) this[name] = worker[name].bind(worker);
+  }
+}
+
+test.each([
+  ['works', null],
+  ['cannot start', Unavailable],
+  ['crashes', Crashing],
+])('if the thread %s, calls keep their order and their error codes', async (_what, mock) => {
+  if (mock) vi.spyOn(threads, 'Worker').mockImplementation(mock);
+  const disk = new DiskThread();
+  onTestFinished(() => disk.close());
+  const path = join(temporaryFolder(), 'log');
+  await Promise.all([...'aéc'].map((text) => disk.call('appendFile', path, text)));
+  expect(await disk.call('readFile', path, 'utf8')).toBe('aéc');
+  const error = { code: 'EEXIST', message: expect.stringContaining(path) };
+  await expect(disk.call('mkdir', path)).rejects.toMatchObject(error);
+});
+
+test('the thread needs no pool, and exits after its last call', async () => {
+  const started = new Promise((resolve) => process.once('worker', resolve));
+  const inPool = vi.spyOn(process.getBuiltinModule('node:fs').promises, 'readdir');
+  const disk = new DiskThread();
+  const listing = disk.call('readdir', temporaryFolder());
+  disk.close();
+  const worker = await started;
+  await new Promise((resolve) => worker.once('exit', resolve));
+  expect(await listing).toEqual([]);
+  expect(inPool).not.toHaveBeenCalled();
+});
