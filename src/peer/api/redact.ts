@@ -1,4 +1,4 @@
-/** Removes passwords from the URLs in a string. This file also runs in a browser. */
+/** Removes passwords from URLs and assignments. This file also runs in a browser. */
 
 /**
  * The start of a URL, up to its password. Digits that are followed by a path or a quote are a
@@ -6,13 +6,19 @@
  */
 const beforePassword = /:\/\/[^/:["]*:(?!\d{1,5}[/"])/;
 
-/** A query parameter, or a JDBC property, whose value may contain any separator. */
-const passwordParameter =
-  /([?&][\w.-]{0,40}(?:password|pwd)=)[^&\s]+|(;\w{0,40}(?:password|pwd)=)\S+/gi;
+const queryParameter = /([?&][\w.-]{0,40}(?:password|pwd)=)[^&\s]+/;
+
+/**
+ * An environment variable, a flag or a connection string property. Its value may contain any
+ * separator, and also spaces if it is quoted. A truncated value has no closing quote.
+ */
+const otherAssignment = /(password=|pwd=)(?:\\?(?:".*?(?:(?<!\\)"|$)|'.*?(?:(?<!\\)'|$))\S*|\S+)/;
+
+const passwordAssignment = new RegExp(`${queryParameter.source}|${otherAssignment.source}`, 'gim');
 
 /** Call this before truncating, because a truncated URL no longer shows where its password ends. */
 export function redact(text: string): string {
-  return text.replace(passwordParameter, '$1$2…').replace(/:\/\/\S+/g, redactUserInfo);
+  return text.replace(passwordAssignment, '$1$2…').replace(/:\/\/\S+/g, redactUserInfo);
 }
 
 function redactUserInfo(url: string): string {

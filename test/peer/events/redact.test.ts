@@ -1,4 +1,4 @@
-/** Passwords in URLs stay out of logs, warnings and job records. */
+/** Passwords stay out of logs, warnings and job records. */
 
 import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
@@ -16,6 +16,11 @@ test.each([
   ['GET /login?db.password=sesame failed', 'GET /login?db.password=… failed'],
   ['postgres://app:12,sesame@db', 'postgres://app:…@db'],
   ['jdbc:sqlserver://db;password=se&same', 'jdbc:sqlserver://db;password=…'],
+  ['PGPASSWORD=se&same pg_dump app', 'PGPASSWORD=… pg_dump app'],
+  ['MYSQL_PWD="open \\" sesame" mysql "app"', 'MYSQL_PWD=… mysql "app"'],
+  ["host=db password='open sesame' user='app'", "host=db password=… user='app'"],
+  ['mysqldump --password=sesame app', 'mysqldump --password=… app'],
+  ['mysqldump --password="open ses\nat dump', 'mysqldump --password=…\nat dump'],
 ])('%s is shown as %s', (text, shown) => {
   expect(redact(text)).toBe(shown);
 });
@@ -24,6 +29,7 @@ test.each([
   'GET http://api.test:8080/users/me@a.test failed',
   'at file:///C:/app/node_modules/@scope/name/index.js:1:2',
   'http://[::1]:80/@me',
+  'password authentication failed for user app',
   'ssh://git@a.test:22/repo',
   '{"url":"http://api","user":"me@a.test"}',
 ])('%s is unchanged', (text) => {
