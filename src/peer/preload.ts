@@ -20,20 +20,25 @@ const retryMsMax = 60_000;
 /** Defined only under Jest, which fails a run if a module loads after the last test. */
 declare const jest: unknown;
 
-export function preloadSoon({ life, options: { logger } }: PeerParts): void {
+export function preloadSoon({ emitter, life, options: { logger } }: PeerParts): void {
   if (typeof jest !== 'undefined') return;
   const loaders: (() => unknown)[] = [importService, importPage, loadCroner];
   if (logger === null) loaders.push(loadDefaultLogger);
+  const timers = new Map<() => unknown, NodeJS.Timeout>();
+  emitter.add('close', () => {
+    for (const timer of timers.values()) nodeTimers.clearTimeout(timer);
+  });
   const loadAfter = (ms: number, load: () => unknown): void => {
+    if (life.state === 'closed') return;
     const attempt = async (): Promise<void> => {
       try {
-        if (life.state !== 'closed') await load();
+        await load();
       } catch {
         // A call that needs this code reports the error.
         loadAfter(Math.min(2 * ms, retryMsMax), load);
       }
     };
-    nodeTimers.setTimeout(attempt, ms).unref();
+    timers.set(load, nodeTimers.setTimeout(attempt, ms).unref());
   };
   for (const [index, load] of loaders.entries()) loadAfter(delayMs + index * gapMs, load);
 }
