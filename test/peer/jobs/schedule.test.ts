@@ -352,3 +352,15 @@ test('schedule() throws on a closed peer', async () => {
   await world.run(peer.close());
   expect(() => peer.schedule('job', hour, fail)).toThrow('the peer was closed');
 });
+
+test.each([
+  ['0 9 1-7 * MON', 'As in Unix cron'],
+  ['0 9 */1 * MON', 'Unlike in Unix cron'],
+  ['0 9 1 * */3', 'Unlike in Unix cron'],
+])('%s runs if either day field matches, and warns "%s"', async (when, comparison) => {
+  const mesh = await onePeer();
+  const { jobs, warnings } = scheduleOn(mesh, when);
+  await mesh.world.advance(1);
+  expect(jobs[0].next.toUTCString()).toBe('Thu, 01 Jan 2026 09:00:00 GMT');
+  expect(warnings()).toMatchObject([{ message: expect.stringContaining(comparison) }]);
+});

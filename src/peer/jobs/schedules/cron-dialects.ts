@@ -113,7 +113,7 @@ export function ambiguityOf(when: unknown): string | null {
 
 /**
  * Checks whether both day fields are restricted. Unix cron then runs on days that match either
- * field, but node-cron and Spring run only on days that match both.
+ * field, unless one of them starts with `*`. node-cron and Spring always require both.
  *
  * @param when a value that `timetableOf` has accepted
  * @returns the warning message, or `null` if the days are unambiguous
@@ -122,10 +122,11 @@ export function dayAmbiguityOf(when: unknown): string | null {
   if (typeof when !== 'string') return null;
   const [day = '*', , weekday = '*'] = expressionOf(when).pattern.split(/\s+/).slice(-3);
   if (/^[*?]$/.test(day) || /^([*?]$|\+)/.test(weekday)) return null;
+  const hasStar = day.startsWith('*') || weekday.startsWith('*');
   return (
-    `${describeValue(when)} restricts both the day of the month and the weekday. As in Unix ` +
-    'cron, the job runs on days that match either field. To run only on days that match both, ' +
-    `as in node-cron and Spring, write the weekday as +${weekday}.`
+    `${describeValue(when)} restricts both the day of the month and the weekday. ` +
+    `${hasStar ? 'Unlike' : 'As'} in Unix cron, the job runs on days that match either field. To ` +
+    `run only on days that match both, as in node-cron and Spring, write the weekday as +${weekday}.`
   );
 }
 
