@@ -3,7 +3,7 @@
  * put each release in a new directory, and point a link named `current` to the latest.
  */
 
-import { existsSync, lstatSync, realpathSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { printable } from '../api/printable.ts';
 import { realPathOf } from './system-files.ts';
@@ -34,7 +34,7 @@ function isRelease(path: string): boolean {
       if (basename(parent) === 'releases')
         return basename(path) === release || looksLikeRelease(path);
       // `pm2 deploy` also has the link, but it points to `source`, which is updated in place.
-      return /\d/.test(release) && shapeOf(release) === shapeOf(basename(path));
+      return shapeOf(release) === shapeOf(basename(path)) && isVersioned(parent, release);
     } catch {
       // The link is broken, or this process may not read it.
       return false;
@@ -45,6 +45,15 @@ function isRelease(path: string): boolean {
 /** Returns whether a directory under `releases` looks like a release, rather than shared data. */
 function looksLikeRelease(path: string): boolean {
   return /\d/.test(basename(path)) || existsSync(join(path, 'package.json'));
+}
+
+/**
+ * Returns whether a directory's name changes with each release. A short number may just be part of
+ * the name, as in `app2`, so it counts only beside a directory with a different number.
+ */
+function isVersioned(parent: string, name: string): boolean {
+  if (/^\d+$|\bv\d|\d[.-]\d|\d{4}/.test(name)) return true;
+  return readdirSync(parent).some((other) => other !== name && shapeOf(other) === shapeOf(name));
 }
 
 function shapeOf(name: string): string {

@@ -20,6 +20,11 @@ test.skipIf(isWindows).each([
   ['releases/1/api', 'current/locks', true],
   ['v1', 'v2/locks', true],
   ['v1', 's3-sync/locks', false],
+  ['app2', 'current/locks', false],
+  ['s3-sync', 'current/locks', false],
+  ['app2', 'app3/locks', true],
+  ['v1', 'current/locks', true],
+  ['app-20270101', 'current/locks', true],
   ['source', 'current/locks', false],
 ])('if current points to %s, %s causes a warning: %s', (target, directory, warns) => {
   const root = temporaryFolder();
