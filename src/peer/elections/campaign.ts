@@ -172,7 +172,7 @@ export class Campaign {
         thrown = { error };
         return { state: 'threw', error };
       }
-      if (error !== signal.reason) calls.scope.onLateFailure(lock, error);
+      calls.scope.onLateFailure(lock, error, signal.reason);
       return abortedOutcome(lock);
     } finally {
       term.onSettled();

@@ -4,11 +4,12 @@
  */
 
 import type { Lock } from '../api/lock.ts';
-import { describeNames, describeValue } from '../api/words.ts';
+import { describeNames, describeValue, messageOf } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { refuse } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
+import { isCausedByAbort } from './caused-by-abort.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
@@ -80,7 +81,7 @@ export class CallbackScope {
         stopListening();
         if (options?.abortsOnError) lock.grant.abortSignal(workThrew(lock.names, error));
         if (end === undefined) reject(error);
-        else if (error !== end) this.onLateFailure(lock, error);
+        else this.onLateFailure(lock, error, end);
       };
       // Skip the callback: the peer has closed since the grant, so the lock may have a new holder.
       if (end !== undefined && this.#context.life.state !== 'open') return;
@@ -104,10 +105,14 @@ export class CallbackScope {
     }
   }
 
-  /** Logs the error of a callback that failed after losing its lock, when no caller awaits it. */
-  onLateFailure(lock: Lock, error: unknown): void {
-    const message = `A callback failed after it lost the lock on ${describeNames(lock.names)}`;
-    this.#context.log.write('debug', message, { err: error });
+  /** Logs an error that no caller receives, because the work's signal had aborted with `reason`. */
+  onLateFailure({ grant, names }: HeldLock, error: unknown, reason: unknown): void {
+    if (error === reason) return;
+    const level = isCausedByAbort(error, [reason, grant.state]) ? 'debug' : 'warn';
+    const message =
+      `The work function for ${describeNames(names)} failed after its signal was aborted: ` +
+      messageOf(error);
+    this.#context.log.write(level, message, { err: error });
     this.#context.log.onCaught?.(error, 'work');
   }
 

@@ -1,10 +1,13 @@
 /** Which signals abort when their work returns or throws, and when (rule 15.25). */
 
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
 import { meshOfThree, onePeer } from '../../support/world.ts';
 
 const failure = new Error('The gateway returned 502');
+
+const abortError = (cause) =>
+  Object.assign(new Error('Aborted', { cause }), { name: 'AbortError' });
 
 /** Each function runs the work under the lock "x", or under the equivalent for its kind. */
 const calls = {
@@ -27,6 +30,31 @@ const outcomes = {
 };
 
 describe.each(Object.keys(calls))('the work of %s', (kind) => {
+  test.each([
+    ['its own error', 1, () => failure],
+    ['its own timeout', 1, () => abortError(new DOMException('Too slow', 'TimeoutError'))],
+    ['the reason and its own error', 1, (reason) => new AggregateError([reason, failure])],
+    ['the reason', 0, (reason) => reason],
+    ['a wrapped reason', 0, (cause) => new Error('The query failed', { cause })],
+    ['an AbortError', 0, () => abortError()],
+    ['the error of axios', 0, () => Object.assign(new Error('canceled'), { code: 'ERR_CANCELED' })],
+  ])('that throws %s after an abort logs %d warnings', async (_what, count, errorFor) => {
+    const logger = { debug() {}, info() {}, warn: vi.fn(), error() {} };
+    const { world, peer } = await onePeer({ logger });
+    const work = async ({ signal }) => {
+      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      throw errorFor(signal.reason);
+    };
+    Promise.resolve(calls[kind](peer, work)).catch(() => {});
+    await world.advance(10);
+    await world.run(peer.close(), 10);
+    const line = [
+      expect.anything(),
+      expect.stringContaining('failed after its signal was aborted'),
+    ];
+    expect(logger.warn.mock.calls).toEqual(Array(count).fill(line));
+  });
+
   test('receives { signal, token }', async () => {
     const { world, peer } = await onePeer();
     const received = new Promise((resolve) => {

@@ -1,0 +1,34 @@
+/** Distinguishes work that stopped because of its signal from work that failed while stopping. */
+
+/**
+ * The names and codes with which libraries report an abort without its reason: Node, axios, got,
+ * and the SDKs of OpenAI and Anthropic. A closing peer also rejects the work's further calls.
+ */
+const abortMarks: readonly unknown[] = [
+  'AbortError',
+  'ABORT_ERR',
+  'ERR_CANCELED',
+  'ERR_ABORTED',
+  'APIUserAbortError',
+  'ERR_PEER_CLOSED',
+];
+
+/** Maximum depth of `cause` to follow, which also stops at a circular chain. */
+const depthMax = 5;
+
+/** Returns whether `error` is one of the abort's `reasons`, wraps one, or reports an abort. */
+export function isCausedByAbort(error: unknown, reasons: readonly unknown[], depth = 0): boolean {
+  if (error === undefined || depth > depthMax) return false;
+  if (reasons.includes(error)) return true;
+  try {
+    const { cause, code, constructor: type, errors, name } = Object(error);
+    // The work's own timeout has fired, for example during its last write.
+    if (cause?.name === 'TimeoutError') return reasons.includes(cause);
+    if ([name, code, type?.name].some((mark) => abortMarks.includes(mark))) return true;
+    const causes: unknown[] = Array.isArray(errors) && errors.length > 0 ? errors : [cause];
+    return causes.every((each) => isCausedByAbort(each, reasons, depth + 1));
+  } catch {
+    // A getter on the thrown value threw.
+    return false;
+  }
+}
