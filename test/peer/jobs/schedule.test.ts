@@ -142,13 +142,13 @@ describe('a failed attempt', () => {
     expect(starts).toEqual(['4#1 at 4', '4#2 at 5', '8#1 at 8']);
   });
 
-  test('is retried, with one warning, if it hung until maxHold', async () => {
+  test('is retried, with a warning about the overlap, if it hung until maxHold', async () => {
     const mesh = await onePeer();
     const work: Work = ({ attempt }) => attempt === 1 && gate().opened;
     const { starts, warnings } = scheduleOn(mesh, 20_000, { maxHold: 3_000, retries: 2, work });
     await mesh.world.advance(35_000);
     expect(starts).toEqual(['20#1 at 20', '20#2 at 24']);
-    expect(warnings()).toMatchObject([{ cause: { reason: 'max-hold' } }]);
+    expect(warnings()).toMatchObject([{ cause: { reason: 'max-hold' } }, { type: 'ignored-signal' }]);
   });
 
   test.each([0, 1])('is reported if close() interrupts it, with %d retries', async (retries) => {
@@ -363,4 +363,18 @@ test.each([
   await mesh.world.advance(1);
   expect(jobs[0].next.toUTCString()).toBe('Thu, 01 Jan 2026 09:00:00 GMT');
   expect(warnings()).toMatchObject([{ message: expect.stringContaining(comparison) }]);
+});
+
+test.each([
+  ['stops during the backoff', 2_500, []],
+  ['outlasts the backoff', 30_000, [1, 2]],
+])('if an aborted attempt %s, after %d ms, attempts %j warn', async (_what, ms, attempts) => {
+  const mesh = await meshOfThree();
+  const work = () => new Promise((done) => mesh.world.runtime('a').setTimer(ms, done));
+  const options = { catchUp: hour, maxHold: 2_000, retries: 2, work };
+  const { starts, warnings } = scheduleOn(mesh, hour, options);
+  await mesh.world.advance(60_000);
+  const ignored = warnings().filter(({ type }) => type === 'ignored-signal');
+  expect(starts).toHaveLength(3);
+  expect(ignored.map(({ attempt }) => attempt).sort()).toEqual(attempts);
 });

@@ -8,6 +8,7 @@ import { unreachable } from '../../../protocol/model/assert.ts';
 import { traceRun } from '../../events/tracing.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
+import { wait } from '../../runtime/wait.ts';
 import { describeFailure, errorMax } from '../records/describe-failure.ts';
 import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
@@ -31,6 +32,7 @@ import {
   interruptedError,
   missedWarning,
   noHistoryWarning,
+  overlapWarning,
   postponedWarning,
 } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
@@ -57,6 +59,9 @@ export interface Sleep {
 }
 
 const never = Number.POSITIVE_INFINITY;
+
+/** Minimum time that work gets to stop before it counts as ignoring its signal. */
+const stopMsMin = 100;
 
 export class ScheduleRunner {
   readonly #context: ScheduleContext;
@@ -183,7 +188,11 @@ export class ScheduleRunner {
     const { lock } = stepContext;
     const { signal, token } = lock;
     const due = dateOf(fire);
-    const start = (): unknown => work({ due, attempt, signal, token });
+    let working: Promise<unknown> | undefined;
+    const start = (): unknown => {
+      working = Promise.resolve(work({ due, attempt, signal, token }));
+      return working;
+    };
     const trace = { peer: options.id, name, kind: 'schedule', signal, due, attempt } as const;
     const result = traceRun(trace, () => calls.scope.run(lock, start, { abortsOnError: true }));
     const reminder = whileOverdue(runtime, next, () => warner.warn(hungWarning(run)));
@@ -195,11 +204,26 @@ export class ScheduleRunner {
       const interruptions = (run.interruptions ?? 0) + (life.state === 'open' ? 0 : 1);
       const failed = { ...run, interruptions };
       const message = this.#reportFailure(stepContext, failed, error);
+      if (working && !lock.held) this.#warnIfOverlapping(stepContext, failed, working);
       return { ...failed, end: { outcome: 'failed', afterMs: tookMs(), error: message } };
     } finally {
       reminder.cancel();
       if (stepContext.manual !== null) stepContext.manual.result = result;
     }
+  }
+
+  /**
+   * Warns if work that has lost its lock still runs when the next attempt is due, on whichever
+   * instance. That attempt does not wait, because the work may never settle.
+   */
+  #warnIfOverlapping({ stop }: StepContext, run: Attempt, working: Promise<unknown>): void {
+    const { runtime, warner } = this.#context;
+    const untilNextMs = Math.min(retryDelayOf(run) ?? never, run.next - runtime.wall());
+    const limits = { runtime, ms: Math.max(stopMsMin, untilNextMs), signal: stop };
+    wait(limits, (resolve) => void Promise.allSettled([working]).then(resolve)).then(
+      (settled) => settled ?? warner.warn(overlapWarning(run)),
+      () => {}, // the schedule has stopped
+    );
   }
 
   /**

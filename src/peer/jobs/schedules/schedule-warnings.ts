@@ -80,6 +80,14 @@ export function hungWarning(run: Attempt): PeerWarning {
   return { type: 'job-late', message, ...fieldsOf(run) };
 }
 
+export function overlapWarning(run: Attempt): PeerWarning {
+  const message =
+    `Attempt ${run.attempt} of job ${describeNames([run.lock])} is still running, although it has ` +
+    'lost its lock and its signal was aborted. The next attempt is due, and will run beside it. ' +
+    'Pass the signal to every call that the job awaits, or increase maxHold or retryDelay.';
+  return { type: 'ignored-signal', message, ...fieldsOf(run) };
+}
+
 export function waitingWarning(job: string, due: number): PeerWarning {
   const message =
     `Job ${describeNames([job])}, due at ${isoOf(due)}, is still waiting for its lock. ` +
