@@ -1,7 +1,7 @@
 /** Public types for leader election. mesh-election.ts implements them. */
 
 import type { EventEmitter } from 'node:events';
-import type { Lock } from './lock.ts';
+import type { Lock, ThrowIfLost } from './lock.ts';
 
 /** The leader of an election. */
 export interface Leader {
@@ -50,6 +50,11 @@ export interface LeaderTerm extends AbortSignal {
   readonly signal: AbortSignal;
   /** The fencing token for the leader's writes. Each new leader has a higher token. */
   readonly token: number;
+  /**
+   * Throws if the lock is lost. Unlike `signal`, it detects a loss immediately after synchronous
+   * work or a pause.
+   */
+  readonly throwIfLost?: ThrowIfLost;
 }
 
 /**

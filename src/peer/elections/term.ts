@@ -47,7 +47,12 @@ export class Term {
     // `signal` is not enumerable, so that serializing the signal does not hit a cycle.
     const { signal } = this.#end;
     const token = { value: lock.token, enumerable: true };
-    const properties = { signal: { value: signal }, token };
+    const throwIfLost = (): void => {
+      lock.throwIfLost();
+      // Work that is stopping still holds its lock, and may make a last write.
+      if (!lock.held) signal.throwIfAborted();
+    };
+    const properties = { signal: { value: signal }, token, throwIfLost: { value: throwIfLost } };
     this.signal = Object.defineProperties(signal, properties) as LeaderTerm;
     this.#context = context;
     this.#kind = kind;

@@ -112,7 +112,6 @@ export class HeldLock implements Lock {
   }
 
   throwIfLost(): void {
-    requireLock(this, 'throwIfLost');
     const grant = this.#grant;
     grant.endIfExpired();
     if (typeof grant.state === 'object') throw grant.state;
@@ -129,7 +128,7 @@ export class HeldLock implements Lock {
  * The methods that work when detached from their lock. Each bound method adds about 2% to the cost
  * of a lock, so the other methods stay unbound and throw an error that explains the mistake.
  */
-const detachable = ['release'] as const;
+const detachable = ['release', 'throwIfLost'] as const;
 
 function requireLock(lock: unknown, method: string): void {
   if (lock instanceof HeldLock) return;

@@ -34,7 +34,7 @@ export class RecordedLock implements Lock, RecordedHold {
     const before = recorder.now();
     // The lock may already have been lost by the time that its holder receives it.
     this.#heldAt = lock.held ? before : calledAt;
-    bindMethods<Lock>(this, ['release']);
+    bindMethods<Lock>(this, ['release', 'throwIfLost']);
     if (lock.signal.aborted) this.#recordLoss();
     else {
       recorder.begin(this);

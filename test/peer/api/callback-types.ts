@@ -1,6 +1,13 @@
 /** Callback forms that must compile. `npm run typecheck` checks this file, and nothing runs it. */
 
-import type { Election, LeaderWork, Lock, Peer } from '../../../src/peer/index.ts';
+import type {
+  Election,
+  LeaderTerm,
+  LeaderWork,
+  Lock,
+  Peer,
+  ScheduledRun,
+} from '../../../src/peer/index.ts';
 
 declare function work(options: { signal: AbortSignal; fence: number }): Promise<string>;
 
@@ -31,4 +38,18 @@ export function mockElection(lock: Lock): Pick<Election, 'run'> {
       return await lead(new AbortController().signal, lock);
     },
   };
+}
+
+export async function checked(peer: Peer): Promise<void> {
+  peer.singleton('a', ({ throwIfLost }) => throwIfLost(), { per: 'always' });
+  peer.singleton('b', ({ throwIfLost }) => throwIfLost(), { per: 'fire' });
+  peer.schedule('c', 60_000, ({ throwIfLost }) => throwIfLost());
+  peer.schedule('d', 60_000, (run: ScheduledRun) => run.throwIfLost());
+  await peer.withLock('e', ({ throwIfLost }) => throwIfLost());
+  await peer.elect('f').run(({ throwIfLost }) => throwIfLost());
+}
+
+export function constructed(signal: AbortSignal): [ScheduledRun, LeaderTerm] {
+  const fields = { signal, token: 1 };
+  return [{ ...fields, attempt: 1, due: new Date() }, Object.assign(signal, fields)];
 }

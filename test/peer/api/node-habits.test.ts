@@ -59,8 +59,7 @@ test.each(kinds)('the methods of %s work when destructured', async (kind) => {
 test('a lock can be cloned, and its unbound methods fail with a usage hint', async () => {
   const lock = await (await onePeer()).peer.acquire('x');
   expect(structuredClone(lock)).toMatchObject({ name: 'x', token: lock.token });
-  const { downgrade, throwIfLost } = lock;
-  expect(throwIfLost).toThrow('use () => lock.throwIfLost()');
+  const { downgrade } = lock;
   await expect(downgrade()).rejects.toThrow('use () => lock.downgrade()');
 });
 

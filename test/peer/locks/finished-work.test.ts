@@ -55,6 +55,25 @@ describe.each(Object.keys(calls))('the work of %s', (kind) => {
     expect(logger.warn.mock.calls).toEqual(Array(count).fill(line));
   });
 
+  test('can detect a loss with a destructured throwIfLost before it yields', async () => {
+    const { world, a } = await meshOfThree();
+    const events = [];
+    const work = ({ throwIfLost }) => {
+      if (events.length > 0) return;
+      try {
+        throwIfLost();
+        events.push('held');
+        world.stall(60_000);
+        throwIfLost();
+      } catch (error) {
+        events.push(error.code);
+      }
+    };
+    Promise.resolve(calls[kind](a, work)).catch(() => {});
+    await world.advance(10);
+    expect(events).toEqual(['held', 'ERR_LOCK_LOST']);
+  });
+
   test('receives { signal, token }', async () => {
     const { world, peer } = await onePeer();
     const received = new Promise((resolve) => {

@@ -188,9 +188,12 @@ export class ScheduleRunner {
     const { lock } = stepContext;
     const { signal, token } = lock;
     const due = dateOf(fire);
+    const argument = { due, attempt, signal, token };
+    // As on a lock, the method is not enumerable, so that the run's fields can be copied as data.
+    Object.defineProperty(argument, 'throwIfLost', { value: lock.throwIfLost });
     let working: Promise<unknown> | undefined;
     const start = (): unknown => {
-      working = Promise.resolve(work({ due, attempt, signal, token }));
+      working = Promise.resolve(work(argument));
       return working;
     };
     const trace = { peer: options.id, name, kind: 'schedule', signal, due, attempt } as const;
