@@ -40,20 +40,22 @@ const hooksPromises = 'kResourceStore' in scopes;
 const switchOffMs = 20;
 
 let runningCallbacks = 0;
-let isSwitchDue = false;
+let switchTimer: NodeJS.Timeout | undefined;
 
 /**
  * Disables the storage after a delay, if no callback is running then, so that no active scope is
  * lost. The next callback enables it again.
  */
 function switchOffSoon(): void {
-  if (!hooksPromises || isSwitchDue) return;
-  isSwitchDue = true;
-  const switchOff = (): void => {
-    isSwitchDue = false;
-    if (runningCallbacks === 0) scopes.disable();
-  };
-  nodeTimers.setTimeout(switchOff, switchOffMs).unref();
+  if (hooksPromises) switchTimer ??= nodeTimers.setTimeout(switchOffScopes, switchOffMs).unref();
+}
+
+/** Skips the delay of `switchOffSoon`, so that a closed peer leaves no timer. */
+export function switchOffScopes(): void {
+  if (switchTimer === undefined) return;
+  nodeTimers.clearTimeout(switchTimer);
+  switchTimer = undefined;
+  if (runningCallbacks === 0) scopes.disable();
 }
 
 /** Runs `callback` as the holder of `lock`. `owner` identifies the peer that granted the lock. */
