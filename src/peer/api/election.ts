@@ -2,6 +2,7 @@
 
 import type { EventEmitter } from 'node:events';
 import type { Lock, ThrowIfLost } from './lock.ts';
+import type { MockedWork } from './mocked-work.ts';
 
 /** The leader of an election. */
 export interface Leader {
@@ -66,7 +67,8 @@ export interface LeaderTerm extends AbortSignal {
  * discarded. Calling `downgrade()` rejects with an `InvalidStateError`. Give your tasks the signal
  * from `term`, because `lock.signal` aborts only if the lock is lost or revoked
  */
-export type LeaderCallback<T> = ((term: LeaderTerm, lock: Lock) => T) & {
+export type LeaderCallback<T> = {
+  (term: LeaderTerm, lock: Lock): T;
   // With a property, TypeScript lets a mock of `run` or `singleton` declare a `LeaderWork` instead.
   /** @hidden */
   readonly name?: string;
@@ -167,7 +169,16 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * }); // the work has returned, so another peer may lead
    * ```
    */
-  run<T>(work: LeaderCallback<T>, options?: CampaignOptions): Promise<Awaited<T>>;
+  run<T, Mocked extends never = never>(
+    // `Mocked` does not affect callers. It lets a stub of this method declare a `LeaderWork`.
+    work: (term: LeaderTerm | Mocked, lock: Lock) => T,
+    options?: CampaignOptions,
+  ): Promise<Awaited<T>>;
+  /** @hidden */
+  run<T, _Mocked extends never = never>(
+    work: LeaderCallback<T> & MockedWork<T>,
+    options?: CampaignOptions,
+  ): Promise<Awaited<T>>;
 
   /**
    * Steps down if this peer is the leader, and campaigns again from the back of the queue. If no

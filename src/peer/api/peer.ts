@@ -11,6 +11,7 @@ import type {
   LockRequest,
   TryAcquireOptions,
 } from './lock.ts';
+import type { MockedWork } from './mocked-work.ts';
 import type { TlsOptions } from './options.ts';
 import type { PageHandler, PageOptions } from './page.ts';
 import type { RunnableSchedule, ScheduledRun, ScheduleOptions } from './schedule.ts';
@@ -387,6 +388,12 @@ export interface Peer extends AsyncDisposable, EventEmitter {
   singleton(
     name: string,
     work: LeaderCallback<unknown>,
+    options: StandingSingletonOptions,
+  ): RunningSingleton;
+  /** @hidden */
+  singleton(
+    name: string,
+    work: LeaderCallback<unknown> & MockedWork<unknown>,
     options: StandingSingletonOptions,
   ): RunningSingleton;
 
