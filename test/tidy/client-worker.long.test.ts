@@ -47,6 +47,16 @@ const cases: readonly Case[] = [
     events: 'start, next holder, started, stop, stopped',
   },
   {
+    claim: 'gives up the lock if the client dies',
+    start: 'setTimeout(this.die, 100);',
+    events: 'start, started, died, stop, stopped, next holder',
+  },
+  {
+    claim: 'gives up the lock if the client dies during start()',
+    start: 'this.die(); await sleep(100);',
+    events: 'start, died, started, stop, stopped, next holder',
+  },
+  {
     claim: 'stops the client if start() rejects',
     start: fail,
     events: 'start, stop, stopped, next holder',
@@ -85,6 +95,12 @@ function programOf({ start, stopRejects }: Case, discover: string): string {
     process.on('exit', (code) => code === 0 || note('exit ' + code));
     const resumed = new Promise((resolve) => process.once('SIGUSR2', resolve));
     const createClient = () => ({
+      on(_event, listener) {
+        this.die = () => {
+          note('died');
+          listener(new Error('connection lost'));
+        };
+      },
       async start() {
         note('start');
         await resumed;

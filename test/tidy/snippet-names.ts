@@ -2,6 +2,7 @@
 
 export const snippetNames = `
 declare function createClient(lock: { signal: AbortSignal; token: number }): {
+  on(event: 'error', listener: (error: Error) => void): void;
   start(): Promise<void>;
   stop(): Promise<void>;
 };
