@@ -1,5 +1,6 @@
 # Prometheus alerting rules. Add this file to rule_files. See docs/api/metrics.md for the metrics.
 # No metrics are reported when all instances are down, so keep your usual alert on up == 0 as well.
+# Scrape each process on its own port. If processes share a port, most of these alerts never fire.
 groups:
   - name: lockmesh
     rules:
@@ -69,7 +70,7 @@ groups:
           summary: 'A call on {{ $labels.peer }} has been waiting for a lock for over 10 minutes.'
           description: Run npx lockmesh locks and check the holder.
 
-      # For singleton and runCoordinator jobs. The next two rules cover schedule() jobs.
+      # For singleton and runCoordinator jobs. The next three rules cover schedule() jobs.
       #
       # The last run of a job started more than 1.1 intervals plus one minute ago. The alert fires
       # about 7 minutes after the last run of a job that runs every minute, and 26.5 hours after the
@@ -103,33 +104,56 @@ groups:
             last run is not stuck. If you have removed the job, silence this alert.
 
       # A schedule() job has not started 6 minutes after its due time. Either its previous run is
-      # still in progress, another caller holds its lock, or no instance schedules it. If you remove
-      # a job or move it to a later time, the alert fires until the job runs again or its history
-      # expires.
+      # still in progress, another caller holds its lock, or its instances were down at that time.
       - alert: LockmeshJobOverdue
         expr: >-
           time() - max by (job, namespace, mesh, job_name) (
             lockmesh_job_next_timestamp_seconds and ignoring (job_name) lockmesh_ready == 1
           ) > 60
+          unless max by (job, namespace, mesh, job_name) (lockmesh_job_scheduled) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'The job {{ $labels.job_name }} was due {{ humanizeDuration $value }} ago.'
-          description: Run npx lockmesh jobs NAME. If you have removed the job, silence this alert.
+          description: Run npx lockmesh jobs NAME.
+
+      # A job has missed a run because no instance schedules it. Either you have removed or renamed
+      # it, or its only instance has died. The alert resolves 23 hours after the missed run.
+      - alert: LockmeshJobNotScheduled
+        expr: >-
+          time() - max by (job, namespace, mesh, job_name) (
+            lockmesh_job_next_timestamp_seconds and ignoring (job_name) lockmesh_ready == 1
+          ) > 60 < 23 * 3600
+          and max by (job, namespace, mesh, job_name) (
+            max_over_time(lockmesh_job_scheduled[2m])
+          ) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'No instance schedules the job {{ $labels.job_name }}, and it has missed a run.'
+          description: Unless you have removed the job, check that its instances are running.
 
       # A schedule() job has failed, and no retry is expected. The alert stays active for 10 minutes
-      # after the next success, so a frequent job that often fails raises only one alert.
+      # after the next success, so a frequent job that often fails raises only one alert. Once a
+      # removed job has missed a run, the previous rule takes over.
       - alert: LockmeshJobFailed
         expr: >-
           max by (job, namespace, mesh, job_name) (max_over_time(
             (lockmesh_job_failed and ignoring (job_name) lockmesh_ready == 1)[10m:15s]
           )) == 1
+          unless (
+            max by (job, namespace, mesh, job_name) (max_over_time(lockmesh_job_scheduled[11m])) == 0
+            and time() - max by (job, namespace, mesh, job_name) (
+              max_over_time(lockmesh_job_next_timestamp_seconds[11m])
+            ) > 360
+          )
         labels: { severity: warning }
         annotations:
           summary: 'The job {{ $labels.job_name }} has failed, and no retry is expected.'
           description: Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
 
-      # A singleton with per: 'always' keeps throwing. Unlike a schedule, it has no next run.
+      # A singleton with per: 'always' keeps throwing, with up to 20 minutes between its failures.
+      # See job-alert.yaml for a worker that runs nowhere, or that keeps returning.
       - alert: LockmeshWorkerFailing
         expr: >-
           max by (job, namespace, mesh, job_name) (

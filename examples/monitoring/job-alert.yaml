@@ -16,3 +16,20 @@ groups:
           ) > 74 * 3600
           or absent_over_time(lockmesh_job_last_start_timestamp_seconds{job_name="payroll"}[4d])
         for: 5m
+
+  # Alerts for a single worker. A worker that no instance starts has no series, so only a rule with
+  # its name can detect that.
+  - name: outbox
+    rules:
+      - alert: OutboxNotRunning
+        expr: absent(lockmesh_worker_running{job_name="outbox"} == 1)
+        for: 5m
+
+      # For a worker that should run until it is stopped. If it catches an error and returns, it is
+      # restarted, but does not count as failed.
+      - alert: OutboxRestarting
+        expr: >-
+          max by (job_name) (
+            changes(lockmesh_job_last_start_timestamp_seconds{job_name="outbox"}[5m])
+          ) >= 3
+        for: 10m

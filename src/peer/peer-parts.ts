@@ -3,6 +3,7 @@
 import type { Peer } from './api/peer.ts';
 import type { PeerContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
+import type { Elections } from './elections/elections.ts';
 import type { Schedules } from './jobs/schedules/schedules.ts';
 import type { Calls } from './locks/calls.ts';
 import type { ChangeWatch } from './status/change-watch.ts';
@@ -13,6 +14,7 @@ export interface PeerParts extends PeerContext {
   readonly changes: ChangeWatch;
   readonly calls: Calls;
   readonly schedules: Schedules;
+  readonly workers: Elections['workers'];
 }
 
 export const peerParts: WeakMap<Peer, PeerParts> = new WeakMap();

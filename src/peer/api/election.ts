@@ -1,8 +1,8 @@
 /** Public types for leader election. mesh-election.ts implements them. */
 
 import type { EventEmitter } from 'node:events';
-import type { Lock, ThrowIfLost } from './lock.ts';
-import type { MockedWork } from './mocked-work.ts';
+import type { MockedWork, ThrowIfLost } from './compatible-types.ts';
+import type { Lock } from './lock.ts';
 
 /** The leader of an election. */
 export interface Leader {

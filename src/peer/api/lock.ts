@@ -216,11 +216,3 @@ export interface Lock extends AsyncDisposable {
    */
   throwIfLost(): void;
 }
-
-/**
- * A function of type `() => void` that works like {@link Lock.throwIfLost}. lockmesh always
- * provides it. It is declared as an optional `any`, so that your callback can call it without a
- * check, while your tests can construct the callback's argument without it.
- */
-// biome-ignore lint/suspicious/noExplicitAny: no other type is both optional and callable
-export type ThrowIfLost = any;

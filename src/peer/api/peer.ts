@@ -1,6 +1,7 @@
 /** The public `Peer` interface. mesh-peer.ts implements it. */
 
 import type { EventEmitter } from 'node:events';
+import type { MockedWork } from './compatible-types.ts';
 import type { Election, ElectOptions, LeaderCallback } from './election.ts';
 import type { PeerEvents, PeerListener } from './events.ts';
 import type {
@@ -11,7 +12,6 @@ import type {
   LockRequest,
   TryAcquireOptions,
 } from './lock.ts';
-import type { MockedWork } from './mocked-work.ts';
 import type { TlsOptions } from './options.ts';
 import type { PageHandler, PageOptions } from './page.ts';
 import type { RunnableSchedule, ScheduledRun, ScheduleOptions } from './schedule.ts';

@@ -44,6 +44,11 @@ export class Elections {
     };
   }
 
+  /** The singletons with `per: 'always'` that have not stopped. */
+  get workers(): ReadonlySet<StandingSingleton> {
+    return this.#alwaysSingletons;
+  }
+
   /** Implements `peer.elect`. @throws the same errors as `peer.elect` */
   elect(name: string, options: ElectOptions | undefined): Election {
     const value = valueIn(options);

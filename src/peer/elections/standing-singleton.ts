@@ -22,12 +22,23 @@ export interface Worker {
   readonly record: WorkRecord;
 }
 
+/** A worker's run on this instance, for the monitoring tools. */
+export interface WorkerRun {
+  readonly token: number;
+  /** Start time, on the wall clock. */
+  readonly startedAt: number;
+  /** `null` until the work has returned. */
+  readonly tookMs: number | null;
+}
+
 export class StandingSingleton implements RunningSingleton {
   readonly name: string;
   readonly #context: CampaignContext;
   readonly #campaign: Campaign;
   /** Resolves once the work has stopped permanently on this instance. Never rejects. */
   readonly ended: Promise<void>;
+  #lastRun: WorkerRun | null = null;
+  #failures = 0;
 
   constructor(context: CampaignContext, claim: ClaimRequest, worker: Worker) {
     this.name = claim.resources[0]?.name ?? '';
@@ -35,6 +46,16 @@ export class StandingSingleton implements RunningSingleton {
     this.#context = context;
     this.#campaign = new Campaign(context, claim, 'singleton');
     this.ended = runHoldingNothing(() => this.#run(worker));
+  }
+
+  /** The run that holds the lock, or the run that has returned and is waiting for its restart. */
+  get currentRun(): WorkerRun | null {
+    return this.#lastRun?.tookMs === null && !this.#campaign.leads ? null : this.#lastRun;
+  }
+
+  /** Number of runs that have thrown on this instance. */
+  get failures(): number {
+    return this.#failures;
   }
 
   async stop(): Promise<void> {
@@ -55,6 +76,7 @@ export class StandingSingleton implements RunningSingleton {
     let startedAt = 0;
     const timed: LeaderCallback<unknown> = (term, lock) => {
       startedAt = runtime.monotonic();
+      this.#lastRun = { token: lock.token, startedAt: Math.floor(runtime.wall()), tookMs: null };
       const trace = { peer: options.id, name: this.name, kind: 'worker', signal: term } as const;
       return traceRun(trace, () => work(term, lock));
     };
@@ -63,10 +85,14 @@ export class StandingSingleton implements RunningSingleton {
       for (;;) {
         const outcome = await this.#campaign.lead(timed, record);
         if (outcome.state === 'over') continue;
-        if (outcome.state === 'threw') warner.warn(singletonWarning(this.name, outcome.error));
-        const ranLong = runtime.monotonic() - startedAt >= restartBackoff.maxMs;
-        attempts = ranLong ? 1 : attempts + 1;
+        const tookMs = Math.floor(runtime.monotonic() - startedAt);
+        if (outcome.state === 'threw') {
+          this.#failures++;
+          warner.warn(singletonWarning(this.name, outcome.error));
+        } else this.#lastRun &&= { ...this.#lastRun, tookMs };
+        attempts = tookMs >= restartBackoff.maxMs ? 1 : attempts + 1;
         await this.#campaign.pause(restartBackoff, attempts);
+        this.#lastRun = null;
       }
     } catch {
       // The singleton was stopped, or the peer has closed. The peer reports its own failures.

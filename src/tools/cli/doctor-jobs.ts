@@ -4,14 +4,24 @@
  */
 
 import { messageOf } from '../../peer/api/words.ts';
+import { isTroubled } from '../observer/is-troubled.ts';
 import type { MeshView } from '../observer/observer.ts';
-import type { JobReport } from '../observer/report.ts';
-import { describeTrouble, isTroubled, jobCells } from '../report/job-rows.ts';
+import type { JobReport, PlannedJob } from '../observer/report.ts';
+import {
+  describeTrouble,
+  hasRun,
+  isUnscheduled,
+  jobCells,
+  type ListedJob,
+  listedJobs,
+} from '../report/job-rows.ts';
 import type { Lines } from './output.ts';
 
 export interface JobCheck {
   /** The failed and overdue jobs; `null` if the jobs could not be read. */
   readonly jobs: readonly JobReport[] | null;
+  /** The overdue schedules that have never run. Absent if there are none. */
+  readonly planned?: readonly PlannedJob[];
   readonly alarm: string | null;
   readonly lines: Lines;
 }
@@ -22,17 +32,24 @@ export async function checkJobs(view: Pick<MeshView, 'jobs'>): Promise<JobCheck>
   try {
     const report = await view.jobs();
     const jobs = report.jobs.filter(isTroubled);
-    const lines = jobs.slice(0, shownMax).flatMap((job) => describeJob(job, report.at));
-    if (jobs.length > 0) lines.push('To list all jobs: npx lockmesh jobs', '');
-    return { jobs, alarm: describeTrouble(report), lines };
+    const planned = report.planned?.filter(isTroubled) ?? [];
+    const troubled = listedJobs(report).filter(isTroubled);
+    const lines = troubled.slice(0, shownMax).flatMap((job) => describeJob(job, report.at));
+    if (troubled.length > 0) lines.push('To list all jobs: npx lockmesh jobs', '');
+    return { jobs, ...(planned.length > 0 && { planned }), alarm: describeTrouble(report), lines };
   } catch (error) {
     return { jobs: null, alarm: null, lines: [`? Jobs were not checked. ${messageOf(error)}`] };
   }
 }
 
-function describeJob(job: JobReport, at: number): Lines {
-  const { error, name, outcome, peer, started } = jobCells(job, at);
-  const trouble = job.overdue ? 'is overdue' : 'has failed';
+function describeJob(job: ListedJob, at: number): Lines {
+  const { error, name, next, outcome, peer, started } = jobCells(job, at);
+  if (!hasRun(job))
+    return [
+      { text: `! Job ${name} is overdue. Its first run was due at ${next}.`, tone: 'warning' },
+    ];
+  const late = isUnscheduled(job) ? 'is not scheduled, and has missed a run' : 'is overdue';
+  const trouble = job.overdue ? late : 'has failed';
   const kind = job.worker ? 'Worker' : 'Job';
   const text = `! ${kind} ${name} ${trouble}. Last run: ${outcome}, started ${started} on ${peer}.`;
   return [{ text, tone: 'warning' }, ...(error === '' ? [] : [`  Error: ${error}`])];

@@ -100,7 +100,7 @@ export const jobs: string = `
 The list shows up to 20 jobs, with failed and overdue jobs first. A node-cron
 task is listed as cron:NAME. For jobs that use schedule(), the list also shows
 the next scheduled time and the attempt number. To see the last error of such a
-job, use "jobs NAME".
+job, use "jobs NAME". A worker is listed while it runs or keeps failing.
 
 Outcomes:
   no run yet  an instance has scheduled the job, but no run has been recorded
@@ -112,6 +112,7 @@ Outcomes:
   no result   the process crashed or shut down, or the run lost its lock. The
               run is not repeated unless the job uses schedule() with retries
   overdue     the next run is late (see below)
+  missed      the next run is late, and no instance schedules the job
 
 A schedule() job is overdue if it has not started within one minute of its
 scheduled time. For other jobs, lockmesh takes the longest of the last 8 gaps
@@ -127,8 +128,9 @@ schedule() job.
 Exit codes:
   0  the mesh can grant locks. Jobs affect the exit code only if you pass NAME
   1  there is no quorum, or the named job has one of these problems:
-       - it is overdue
+       - it is overdue, or is not scheduled and has missed a run
        - it has no recorded run
+       - it is a worker that runs nowhere, or has not recovered from a failure
        - its outcome is "failed" or "no result", and no retry is expected
 ${failures}
 

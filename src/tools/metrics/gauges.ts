@@ -1,5 +1,5 @@
 /**
- * Defines the Prometheus gauges, whose values are read from the peers on each scrape.
+ * Defines the Prometheus metrics whose values are read from the peers on each scrape.
  */
 
 import type { Registry } from 'prom-client';
@@ -7,10 +7,12 @@ import type { Peer } from '../../peer/api/peer.ts';
 import { printableName } from '../../peer/api/printable.ts';
 import type { VoterStatus } from '../../peer/api/status.ts';
 import type { Life } from '../../peer/driver/core-context.ts';
+import type { StandingSingleton } from '../../peer/elections/standing-singleton.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
 import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
 import { observePeer } from '../observer/observe-peer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
+import { listedName } from '../observer/voter-runs.ts';
 import { isFailing } from '../report/job-rows.ts';
 import type { Client } from './client.ts';
 import type { LockMeter } from './lock-meter.ts';
@@ -20,11 +22,13 @@ export interface MeasuredPeer {
   readonly life: Readonly<Life>;
   readonly mesh: CurrentMesh;
   readonly meter: LockMeter;
+  readonly workers: Iterable<StandingSingleton>;
   jobs(): Promise<JobsReport | null>;
 }
 
 interface Reading {
   readonly help: string;
+  readonly isCounter?: true;
   /** Label names for the `id` and `ids` in {@link Values}, in the same order. */
   readonly labels?: readonly string[];
   read(measured: MeasuredPeer): Values | Promise<Values>;
@@ -33,7 +37,7 @@ interface Reading {
 /** A single value, or one value per peer or job. `id` and `ids` are the label values. */
 type Values = number | readonly (readonly [id: string, value: number, ...ids: string[]])[];
 
-/** All gauges. Each member's comment is appended to its help text in docs/api/metrics.md. */
+/** Each member's comment is appended to its help text in docs/api/metrics.md. */
 const readings: Readonly<Record<string, Reading>> = {
   /** Includes leader and singleton locks. */
   locks_held: {
@@ -129,9 +133,8 @@ const readings: Readonly<Record<string, Reading>> = {
     read: ({ peer }) => peer.status().change?.waitingFor.map((id) => [id, 1] as const) ?? [],
   },
   /**
-   * Series are exported for at most 1,000 jobs: overdue jobs first, then failed jobs, then the
-   * rest. Within each group, recurring jobs come first. A job counts as recurring if it has run
-   * more than once or its `fire` argument is a string. The limit is per scrape: Prometheus still
+   * Series are exported for at most 1,000 jobs: failed and overdue jobs first, in the order of
+   * docs/api/lockmesh.observer.md#type-jobsreport. The limit is per scrape: Prometheus still
    * keeps the series of every job name it has seen. Pass unique values such as order IDs as the
    * `fire` argument, not as part of the job name. If you cannot rename the jobs, drop their series
    * with `metric_relabel_configs`.
@@ -171,11 +174,23 @@ const readings: Readonly<Record<string, Reading>> = {
     read: jobGaugeReader(({ name, peer, outcome }) => [[printableName(name), 1, peer, outcome]]),
   },
   /**
-   * While the job is overdue, the value remains the time of the missed run.
+   * While the job is overdue, the value remains the time of the missed run. Also exported for up to
+   * 1,000 schedules that have not run yet.
    */
   job_next_timestamp_seconds: {
     help: 'Scheduled time of the next run of a schedule() job.',
-    ...secondsByJob('next'),
+    labels: ['job_name'],
+    read: async ({ jobs }) => {
+      const { jobs: recorded = [], planned = [] } = (await jobs()) ?? {};
+      return [...recorded, ...planned].flatMap(({ name, next }) => {
+        return next === undefined ? [] : [[printableName(name), next / 1_000] as const];
+      });
+    },
+  },
+  /** Absent while some peer cannot report its schedules. */
+  job_scheduled: {
+    help: '1 if any instance still schedules a schedule() job that has run, and 0 if none does.',
+    ...byJob(({ scheduled }) => (scheduled === undefined ? undefined : Number(scheduled))),
   },
   job_last_attempt: {
     help: 'Latest attempt number of a schedule() job. Each occurrence starts at attempt 1.',
@@ -191,7 +206,7 @@ const readings: Readonly<Record<string, Reading>> = {
       'expected, until a later attempt succeeds.',
     ...byJob((job) => (job.next === undefined ? undefined : Number(isFailing(job)))),
   },
-  /** A worker (a singleton with `per: 'always'`) has job series only while it is failing. */
+  /** A worker (a singleton with `per: 'always'`) has job series while it runs or is failing. */
   job_consecutive_failures: {
     help: 'Consecutive failed attempts of a schedule() job or a worker.',
     ...byJob(({ failures }) => failures),
@@ -200,10 +215,33 @@ const readings: Readonly<Record<string, Reading>> = {
     help: 'End time of the last successful run of a schedule() job.',
     ...secondsByJob('lastSuccessAt'),
   },
+  /** Unlike the job gauges, each peer reports only its own workers, so aggregate with `sum`. */
+  worker_running: {
+    help: '1 if a worker is running on this peer, and 0 if it is waiting for its turn.',
+    ...byWorker(({ currentRun }) => Number(currentRun?.tookMs === null)),
+  },
+  /** The series exists from the `singleton()` call until the worker is stopped. */
+  worker_failures_total: {
+    help: 'Runs of a worker that have thrown on this peer.',
+    isCounter: true,
+    ...byWorker(({ failures }) => failures),
+  },
 };
 
+function byWorker(measure: (worker: StandingSingleton) => number): Omit<Reading, 'help'> {
+  const read = ({ workers }: MeasuredPeer): Values => {
+    const sums = new Map<string, number>();
+    for (const worker of workers) {
+      const name = printableName(listedName(worker.name));
+      sums.set(name, (sums.get(name) ?? 0) + measure(worker));
+    }
+    return [...sums];
+  };
+  return { labels: ['job_name'], read };
+}
+
 function secondsByJob(
-  field: 'startedAt' | 'tookMs' | 'intervalMs' | 'next' | 'lastSuccessAt',
+  field: 'startedAt' | 'tookMs' | 'intervalMs' | 'lastSuccessAt',
 ): Omit<Reading, 'help'> {
   return byJob(({ [field]: ms }) => (typeof ms === 'number' ? ms / 1_000 : undefined));
 }
@@ -242,27 +280,28 @@ function labelsOf(names: readonly string[], ids: readonly string[]): Record<stri
 
 export function registerGauges(
   registry: Registry,
-  { Gauge }: Client,
+  { Counter, Gauge }: Client,
   peers: ReadonlyMap<string, MeasuredPeer>,
 ): void {
-  for (const [name, { help, labels: names = [], read }] of Object.entries(readings)) {
-    new Gauge({
-      name: `lockmesh_${name}`,
-      help,
-      labelNames: ['mesh', 'peer', ...names],
-      registers: [registry],
-      async collect() {
-        const all = await Promise.all(
-          [...peers.values()].map(async (each) => [each.meter.labels, await read(each)] as const),
-        );
-        this.reset();
-        for (const [labels, values] of all) {
-          if (typeof values === 'number') this.set(labels, values);
-          else
-            for (const [id, value, ...ids] of values)
-              this.set({ ...labels, ...labelsOf(names, [id, ...ids]) }, value);
-        }
-      },
-    });
+  for (const [name, { help, isCounter, labels: names = [], read }] of Object.entries(readings)) {
+    const collect = async (): Promise<void> => {
+      const all = await Promise.all(
+        [...peers.values()].map(async (each) => [each.meter.labels, await read(each)] as const),
+      );
+      metric.reset();
+      for (const [labels, values] of all) {
+        if (typeof values === 'number') set(labels, values);
+        else
+          for (const [id, value, ...ids] of values)
+            set({ ...labels, ...labelsOf(names, [id, ...ids]) }, value);
+      }
+    };
+    const labelNames = ['mesh', 'peer', ...names];
+    const options = { name: `lockmesh_${name}`, help, labelNames, registers: [registry], collect };
+    const metric = isCounter ? new Counter(options) : new Gauge(options);
+    const set = (labels: Record<string, string>, value: number): void => {
+      if ('set' in metric) metric.set(labels, value);
+      else metric.inc(labels, value);
+    };
   }
 }

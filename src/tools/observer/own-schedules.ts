@@ -1,7 +1,15 @@
 /** Lists a peer's registered schedules from memory, without acquiring locks or reading files. */
 
 import { createHash } from 'node:crypto';
-import { isText, listOf, objectOf, type Shape } from '../../peer/options/shapes.ts';
+import type { Span } from '../../peer/jobs/schedules/timetable.ts';
+import {
+  isAmount,
+  isText,
+  listOf,
+  objectOf,
+  orAbsent,
+  type Shape,
+} from '../../peer/options/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import type { Selection } from './questions.ts';
 import type { PlannedJob } from './report.ts';
@@ -9,6 +17,7 @@ import { isPlannedJob } from './report-shapes.ts';
 import {
   describeRun,
   isListedRun,
+  isOverdue,
   keepsRun,
   type ListedRun,
   listedName,
@@ -16,6 +25,11 @@ import {
   mostUrgent,
   withinBytes,
 } from './voter-runs.ts';
+
+/** A schedule, with the due times around its last step on one instance. */
+export interface Registration extends Span {
+  readonly name: string;
+}
 
 /**
  * A peer's schedules for which it has no record. The query's `limit` applies only to `runs`. The
@@ -29,19 +43,30 @@ export interface OwnSchedules {
   readonly saved: readonly string[];
   /** The most urgent saved runs. */
   readonly runs: readonly ListedRun[];
+  /** All schedules, even those with a record. Absent before 0.6.0, or if there are too many. */
+  readonly registered?: readonly Registration[] | undefined;
 }
 
 export const isOwnSchedules: Shape<OwnSchedules> = objectOf<OwnSchedules>({
   planned: listOf(isPlannedJob),
   saved: listOf(isText),
   runs: listOf(isListedRun),
+  registered: orAbsent(
+    listOf(objectOf<Registration>({ name: isText, due: isAmount, next: isAmount })),
+  ),
 });
 
-/** Returns a hash of the registered schedule names, or an empty string if there are none. */
-export function digestSchedules({ schedules }: PeerParts): string {
-  const names = Array.from(schedules.all(), ({ name }) => name).sort();
-  if (names.length === 0) return '';
-  return createHash('sha256').update(JSON.stringify(names)).digest('base64url');
+/**
+ * Returns a hash of the registered schedules, or an empty string if there are none. It covers only
+ * overdue progress, because healthy instances take each step at slightly different times.
+ */
+export function digestSchedules({ runtime, schedules }: PeerParts): string {
+  const wall = runtime.wall();
+  const lines = Array.from(schedules.all(), ({ name, progress: { next }, timing }) => {
+    return `${name}\n${timing}\n${isOverdue(next, wall) ? next : ''}`;
+  });
+  if (lines.length === 0) return '';
+  return createHash('sha256').update(JSON.stringify(lines.sort())).digest('base64url');
 }
 
 export function listSchedules(parts: PeerParts, selection: Selection): OwnSchedules {
@@ -49,20 +74,24 @@ export function listSchedules(parts: PeerParts, selection: Selection): OwnSchedu
   const wall = parts.runtime.wall();
   const planned: PlannedJob[] = [];
   const runs: ListedRun[] = [];
+  const registered: Registration[] = [];
   for (const schedule of parts.schedules.all()) {
-    if (keepsRun(parts, schedule.name)) continue;
     const name = listedName(schedule.name);
     if (!isWanted(name)) continue;
-    const { next, saved } = schedule;
+    const { progress, saved } = schedule;
+    const { due, next } = progress;
+    registered.push({ name, due, next });
+    if (keepsRun(parts, schedule.name)) continue;
     if (saved !== null) {
       const known = { job: name, token: 0, ageMs: wall - saved.startedAt, isLocked: false };
       const job = describeRun(Object.assign({}, saved, known), wall);
       runs.push({ job, token: 0, startedAt: saved.startedAt });
-    } else if (next !== null) planned.push({ name, next: next.getTime() });
+    } else planned.push({ name, next, ...(isOverdue(next, wall) && { overdue: true }) });
   }
   return {
     planned: withinBytes(planned),
     saved: withinBytes(runs.map(({ job }) => job.name)),
     runs: mostUrgent(runs, selection.limit),
+    ...(withinBytes(registered).length === registered.length && { registered }),
   };
 }

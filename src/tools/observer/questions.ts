@@ -51,7 +51,10 @@ export type Question =
   | { readonly type: 'steal'; readonly name: string; readonly waitMs: number }
   | { readonly type: 'own' | 'clock' | 'steal-time' | 'schedules-digest' | 'job-names' }
   | { readonly type: 'probes'; readonly waitMs: number }
-  | { readonly type: 'runs' | 'schedules' | 'semaphores'; readonly selection: Selection }
+  | {
+      readonly type: 'runs' | 'schedules' | 'semaphores' | 'workers';
+      readonly selection: Selection;
+    }
   | {
       readonly type: 'queues';
       readonly selection: Selection;
@@ -95,7 +98,7 @@ export const isQuestion: Shape<Question> = anyOf<Question>(
   objectOf({ type: oneOf('steal'), name: isShort, waitMs: isWait }),
   objectOf({ type: oneOf('own', 'clock', 'steal-time', 'schedules-digest', 'job-names') }),
   objectOf({ type: oneOf('probes'), waitMs: isWait }),
-  objectOf({ type: oneOf('runs', 'schedules', 'semaphores'), selection: isSelection }),
+  objectOf({ type: oneOf('runs', 'schedules', 'semaphores', 'workers'), selection: isSelection }),
   objectOf({ type: oneOf('queues'), selection: isSelection, described: orAbsent(isDescribed) }),
   objectOf({ type: oneOf('permits'), semaphores: isSemaphores }),
   objectOf({ type: oneOf('claims', 'named-runs'), names: listOf(isShort) }),

@@ -1,34 +1,36 @@
 /**
- * Finds the schedules that have no record in the mesh: new jobs, and all jobs after a full
- * shutdown. A schedule is known only to the peers that registered it, so members are queried too.
+ * Combines the instances' schedules with the recorded runs. A schedule may have changed since its
+ * last run, or have no record because it is new or follows a full shutdown.
  */
 
 import { isText, listOf } from '../../peer/options/shapes.ts';
 import type { Asker } from './asker.ts';
-import { askedMembersMax } from './mesh-report.ts';
-import { isOwnSchedules, type OwnSchedules } from './own-schedules.ts';
-import type { Selection } from './questions.ts';
+import type { InstanceJobs } from './instance-jobs.ts';
+import type { OwnSchedules, Registration } from './own-schedules.ts';
+import { isOverdue, type ListedRun } from './voter-runs.ts';
 
-/**
- * Fetches the peers' schedule lists. Most instances have the same schedules, so only one peer per
- * digest is asked for its list.
- */
-export async function askForSchedules(
-  { ask, parts }: Asker,
-  selection: Selection,
-): Promise<OwnSchedules[]> {
-  const { mesh, peer } = parts;
-  const members = peer.status().members.slice(0, askedMembersMax);
-  const ids = [...new Set([peer.id, ...mesh.options.voters, ...members])];
-  const digests = new Set(['']);
-  const asking = ids.map(async (id) => {
-    const digest = await ask(id, { type: 'schedules-digest' }, isText);
-    if (digest === null || digests.has(digest.value)) return [];
-    digests.add(digest.value);
-    const answer = await ask(id, { type: 'schedules', selection }, isOwnSchedules);
-    return answer === null ? [] : [answer.value];
+/** Updates `next`, `overdue` and `scheduled`, unless some peer's schedules are unknown. */
+export function withCurrentSchedules(
+  runs: readonly ListedRun[],
+  { isComplete, schedules }: InstanceJobs,
+  wall: number,
+): readonly ListedRun[] {
+  if (!isComplete) return runs;
+  const byName = new Map<string, Registration[]>();
+  for (const each of schedules.flatMap(({ registered = [] }) => registered))
+    byName.set(each.name, [...(byName.get(each.name) ?? []), each]);
+  return runs.map((run) => {
+    const { fire, name, next: recorded } = run.job;
+    if (recorded === undefined) return run;
+    const times = byName.get(name)?.map(({ due, next }) => {
+      // The recorded time stands if an instance has passed it without a run, as after downtime, or
+      // is still at the recorded run.
+      return due >= recorded || next <= Number(fire) ? recorded : next;
+    });
+    const next = times ? Math.min(...times) : recorded;
+    const current = { next, overdue: isOverdue(next, wall), scheduled: times !== undefined };
+    return { ...run, job: Object.assign({}, run.job, current) };
   });
-  return (await Promise.all(asking)).flat();
 }
 
 /**
@@ -47,9 +49,11 @@ export function mergeSchedules(
   const planned = lists
     .flatMap((list) => list.planned)
     .filter(({ name }) => !hasRecord(name) && !saved.has(name))
-    .sort((one, other) => (one.name < other.name ? -1 : 1));
+    .sort((one, other) => other.next - one.next);
   return {
-    planned: [...new Map(planned.map((job) => [job.name, job])).values()],
+    planned: [...new Map(planned.map((job) => [job.name, job])).values()].sort((one, other) => {
+      return Number(!one.overdue) - Number(!other.overdue) || (one.name < other.name ? -1 : 1);
+    }),
     saved: [...saved],
     runs: [...new Map(runs.map((run) => [run.job.name, run])).values()],
   };

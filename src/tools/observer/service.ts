@@ -26,6 +26,7 @@ import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { steal, stealTimeOf } from './steal.ts';
 import { listQueues } from './voter-queues.ts';
 import { hasLock, listJobNames, listNamedRuns, listRuns } from './voter-runs.ts';
+import { listWorkers } from './worker-runs.ts';
 
 const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
 const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
@@ -171,6 +172,8 @@ export class Service implements ObserverService {
         return digestSchedules(this.#parts);
       case 'schedules':
         return listSchedules(this.#parts, question.selection);
+      case 'workers':
+        return listWorkers(this.#parts, question.selection);
       case 'locked': {
         const { queues } = this.#parts.core.driver.node.tables;
         const { names, tokens } = question;

@@ -89,7 +89,7 @@ export class JobsFeed {
 }
 
 function describeRow(job: ListedJob, at: number): JobRow {
-  if (!hasRun(job)) return { ...jobCells(job, at), health: null, isOverdue: false };
+  if (!hasRun(job)) return { ...jobCells(job, at), health: null, isOverdue: job.overdue === true };
   const current = job.retrying ? 'warning' : healthOf[job.outcome];
   const health = job.failedBefore ? 'bad' : current;
   return { ...jobCells(job, at), health, isOverdue: job.overdue };

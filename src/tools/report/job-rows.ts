@@ -2,6 +2,7 @@
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
+import { isTroubled } from '../observer/is-troubled.ts';
 import type { JobReport, JobsReport, PlannedJob } from '../observer/report.ts';
 import { formatCount, formatDuration, formatMoment } from './text.ts';
 
@@ -15,6 +16,8 @@ export interface JobCells {
   readonly outcome: string;
   readonly interval: string;
   readonly next: string;
+  /** Whether the job is overdue or not scheduled; empty if it is neither. */
+  readonly tag: string;
   /** Error message; empty if there is none. */
   readonly error: string;
 }
@@ -32,7 +35,16 @@ export function hasRun(job: ListedJob): job is JobReport {
  * short list shows what was just deployed.
  */
 export function listedJobs({ jobs, planned = [] }: JobsReport): ListedJob[] {
-  return [...jobs.filter(isTroubled), ...planned, ...jobs.filter((job) => !isTroubled(job))];
+  const troubled = [...jobs, ...planned].filter(isTroubled);
+  return [
+    ...troubled.filter((job) => !isUnscheduled(job)),
+    ...troubled.filter(isUnscheduled),
+    ...[...planned, ...jobs].filter((job) => !isTroubled(job)),
+  ];
+}
+
+export function isUnscheduled(job: ListedJob): boolean {
+  return hasRun(job) && job.scheduled === false;
 }
 
 export function countJobs({ total, plannedTotal = 0 }: JobsReport): number {
@@ -50,8 +62,9 @@ const noRun = {
 };
 
 export function jobCells(job: ListedJob, at: number): JobCells {
+  const tag = tagOf(job);
   if (!hasRun(job))
-    return { ...noRun, name: printableName(job.name), next: formatMoment(job.next, at) };
+    return { ...noRun, name: printableName(job.name), next: formatMoment(job.next, at), tag };
   const { fire, intervalMs, outcome, startedAt } = job;
   const tookMs = outcome === 'running' ? at - startedAt : job.tookMs;
   return {
@@ -63,8 +76,14 @@ export function jobCells(job: ListedJob, at: number): JobCells {
     outcome: (outcome === 'unreported' ? 'no result' : outcome) + noteOnAttempt(job),
     interval: intervalMs === null ? '-' : formatDuration(roundInterval(intervalMs)),
     next: job.next === undefined ? '-' : formatMoment(job.next, at),
+    tag,
     error: printable(job.error ?? job.lastError ?? ''),
   };
+}
+
+function tagOf(job: ListedJob): string {
+  if (isUnscheduled(job)) return job.overdue ? 'missed (not scheduled)' : 'not scheduled';
+  return job.overdue ? 'overdue' : '';
 }
 
 function noteOnAttempt({ attempt = 1, failedBefore, failures = 0, retrying }: JobReport): string {
@@ -81,10 +100,6 @@ function roundInterval(ms: number): number {
   return ms < 900 ? ms : Math.round(ms / 100) * 100;
 }
 
-export function isTroubled({ failedBefore, outcome, overdue }: JobReport): boolean {
-  return overdue || failedBefore || outcome === 'failed' || outcome === 'unreported';
-}
-
 /** Returns whether an occurrence has failed with no retry left, and none has succeeded since. */
 export function isFailing(job: JobReport): boolean {
   return job.failedBefore || hasFailed(job);
@@ -95,37 +110,70 @@ export function hasFailed({ outcome, retrying }: JobReport): boolean {
   return !retrying && (outcome === 'failed' || outcome === 'unreported');
 }
 
+interface Problem {
+  readonly label: string;
+  readonly sentence: readonly [one: string, many: string];
+  affects(job: ListedJob): boolean;
+}
+
+/** The problems that summaries count. A job can have two, as its row in a table shows. */
+const problems: readonly Problem[] = [
+  {
+    label: 'overdue',
+    sentence: ['job is overdue', 'jobs are overdue'],
+    affects: (job) => job.overdue === true && !isUnscheduled(job),
+  },
+  {
+    label: 'failed',
+    sentence: ['job has failed', 'jobs have failed'],
+    affects: (job) => hasRun(job) && (job.failedBefore || job.outcome === 'failed'),
+  },
+  {
+    label: 'with no result',
+    sentence: ['job has no result', 'jobs have no result'],
+    affects: (job) => hasRun(job) && !job.failedBefore && job.outcome === 'unreported',
+  },
+  {
+    label: 'missed (not scheduled)',
+    sentence: ['unscheduled job has missed a run', 'unscheduled jobs have missed a run'],
+    affects: (job) => job.overdue === true && isUnscheduled(job),
+  },
+];
+
+function countProblems(report: JobsReport): (Problem & { readonly count: number })[] {
+  const jobs = listedJobs(report);
+  return problems
+    .map((problem) => ({ ...problem, count: jobs.filter(problem.affects).length }))
+    .filter(({ count }) => count > 0);
+}
+
+/** Jobs with problems come first, so a truncated list that has a healthy job has all of them. */
+function listsAllProblems({
+  jobs,
+  planned = [],
+  plannedTotal = 0,
+  truncated,
+}: JobsReport): boolean {
+  if (planned.length < plannedTotal && planned.every(isTroubled)) return false;
+  return !(truncated && jobs.every(isTroubled));
+}
+
 /**
  * Returns a sentence such as `1 job is overdue and 2 jobs have failed.`, or `null` if no job has a
  * problem.
  */
-export function describeTrouble({ jobs, truncated }: JobsReport): string | null {
-  const troubled = jobs.filter(isTroubled);
-  if (troubled.length === 0) return null;
-  const overdue = troubled.filter((job) => job.overdue).length;
-  const failed = troubled.length - overdue;
-  const counts = [
-    overdue > 0 && `${formatCount(overdue, 'job is', 'jobs are')} overdue`,
-    failed > 0 && `${formatCount(failed, 'job has', 'jobs have')} failed`,
-  ];
-  const least = truncated && troubled.length === jobs.length ? 'At least ' : '';
-  return `${least}${counts.filter(Boolean).join(' and ')}.`;
+export function describeTrouble(report: JobsReport): string | null {
+  const parts = countProblems(report).map(({ count, sentence }) => formatCount(count, ...sentence));
+  if (parts.length === 0) return null;
+  return `${listsAllProblems(report) ? '' : 'At least '}${describeList(parts)}.`;
 }
 
 /** Returns a summary such as `12 jobs: 1 overdue and 2 failed.` */
 export function describeJobs(report: JobsReport): string {
-  const { jobs, truncated } = report;
-  const total = countJobs(report);
-  const counts = {
-    overdue: jobs.filter(({ overdue }) => overdue),
-    failed: jobs.filter(({ failedBefore, outcome }) => failedBefore || outcome === 'failed'),
-    'with no result': jobs.filter((job) => !job.failedBefore && job.outcome === 'unreported'),
-  };
-  // Jobs with problems come first. A truncated list that contains a healthy job therefore contains
-  // every job with a problem, and the counts are exact.
-  const least = truncated && jobs.every(isTroubled) ? 'at least ' : '';
-  const troubles = Object.entries(counts)
-    .filter(([, { length }]) => length > 0)
-    .map(([words, { length }]) => `${least}${formatCount(length, words, words)}`);
-  return `${formatCount(total, 'job')}${troubles.length > 0 ? `: ${describeList(troubles)}` : ''}.`;
+  const least = listsAllProblems(report) ? '' : 'at least ';
+  const parts = countProblems(report).map(({ count, label }) => {
+    return `${least}${formatCount(count, label, label)}`;
+  });
+  const total = formatCount(countJobs(report), 'job');
+  return parts.length > 0 ? `${total}: ${describeList(parts)}.` : `${total}.`;
 }

@@ -1,4 +1,4 @@
-/** Typed mocks and wrappers that must compile. `npm run typecheck` checks them, and nothing runs. */
+/** Typed mocks and wrappers that must compile. `npm run typecheck` checks this file. */
 
 import { vi } from 'vitest';
 import type {

@@ -148,7 +148,10 @@ describe('a failed attempt', () => {
     const { starts, warnings } = scheduleOn(mesh, 20_000, { maxHold: 3_000, retries: 2, work });
     await mesh.world.advance(35_000);
     expect(starts).toEqual(['20#1 at 20', '20#2 at 24']);
-    expect(warnings()).toMatchObject([{ cause: { reason: 'max-hold' } }, { type: 'ignored-signal' }]);
+    expect(warnings()).toMatchObject([
+      { cause: { reason: 'max-hold' } },
+      { type: 'ignored-signal' },
+    ]);
   });
 
   test.each([0, 1])('is reported if close() interrupts it, with %d retries', async (retries) => {

@@ -150,16 +150,16 @@ export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
     await job.atSecond(50);
     job.requireStarts(before + 2);
   }),
-  // The disk is still stalled when an instance begins to close (rule 15.26).
+  // The disk is still stalled when the only instance begins to close (rule 15.26).
   'schedule-saved-in-drain': story(async (run, job) => {
     const stall = stallingDisk(run);
     job.when = minuteMs;
-    await job.deploy(2);
+    await job.deploy(1);
     await job.atSecond(59);
     const before = job.starts.length;
     stall(run.sim.random.pick([7_000, 10_000, 13_000]));
     await job.atSecond(4);
-    await run.pick('member').run(({ peer }) => peer.close({ drain: 10_000 }));
+    await run.pick('voter').stop({ drain: 10_000 });
     await job.restart();
     await job.atSecond(40);
     job.requireStarts(before + 1);
@@ -239,6 +239,21 @@ export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
     const isCounted =
       counts.get('bill') === job.starts.length && (counts.get('poller') ?? 0) >= throws - 1;
     run.check('schedule-health', isCounted, what);
+  }),
+  // A worker fails at irregular intervals, and must never look recovered (rule 15.28).
+  'worker-fails-irregularly': story(async (run, job) => {
+    await job.deploy(1);
+    const counts = await run.pick('voter').run(async ({ peer, sleep }) => {
+      const durations = [1_000, 70_000, 1_000, 70_000];
+      const work = () =>
+        sleep(durations.shift() ?? 0).then(() => Promise.reject(new Error('Down')));
+      const worker = peer.singleton('poller', work, { per: 'always' });
+      await sleep(140_000);
+      const seen = failureCounts(peer);
+      await worker.stop();
+      return seen;
+    });
+    run.check('schedule-health', counts.get('poller') === 3, `The mesh counts ${[...counts]}`);
   }),
 };
 

@@ -210,8 +210,7 @@ tests:
           - exp_labels: { job_name: stopped, severity: warning }
             exp_annotations:
               summary: The job stopped was due 8m 0s ago.
-              description: >-
-                Run npx lockmesh jobs NAME. If you have removed the job, silence this alert.
+              description: Run npx lockmesh jobs NAME.
       - alertname: LockmeshJobFailed
         eval_time: 9m
         exp_alerts:
@@ -337,3 +336,38 @@ tests:
               description: Run npx lockmesh jobs NAME for the error.
       - alertname: LockmeshWorkerFailing
         eval_time: 22m
+
+  # A job that has failed is removed, and misses its run at minute 30.
+  - interval: 1m
+    input_series:
+      - series: lockmesh_ready{peer="a"}
+        values: '1+0x1470'
+      - series: lockmesh_job_scheduled{peer="a",job_name="removed"}
+        values: '1 0+0x1469'
+      - series: lockmesh_job_failed{peer="a",job_name="removed"}
+        values: '1+0x1470'
+      - series: lockmesh_job_next_timestamp_seconds{peer="a",job_name="removed"}
+        values: '1800+0x1470'
+    alert_rule_test:
+      - alertname: LockmeshJobNotScheduled
+        eval_time: 30m
+      - alertname: LockmeshJobFailed
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job_name: removed, severity: warning }
+            exp_annotations:
+              summary: The job removed has failed, and no retry is expected.
+              description: Run npx lockmesh jobs NAME for the error, or search the logs for job-failed.
+      - alertname: LockmeshJobNotScheduled
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { job_name: removed, severity: warning }
+            exp_annotations:
+              summary: No instance schedules the job removed, and it has missed a run.
+              description: Unless you have removed the job, check that its instances are running.
+      - alertname: LockmeshJobOverdue
+        eval_time: 40m
+      - alertname: LockmeshJobFailed
+        eval_time: 40m
+      - alertname: LockmeshJobNotScheduled
+        eval_time: 24h

@@ -21,7 +21,7 @@ import { pageCases } from './page.ts';
 import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
-import { underPrometheus, withPromtool } from './prometheus.ts';
+import { alertsUnderPm2, underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
 import { underSystemd } from './systemd.ts';
@@ -53,6 +53,7 @@ const cases = {
   'the recipe for S3 rejects a stale holder, and repeats a write after a conflict': withS3,
   'promtool accepts the alert rules, and each rule passes its test': withPromtool,
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
+  'Prometheus alerts on a failing worker and a removed job under PM2': alertsUnderPm2,
   ...pageCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its units': underSystemd,

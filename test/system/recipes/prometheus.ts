@@ -1,13 +1,15 @@
-/** promtool checks the alert rules. Prometheus scrapes three processes, and its alerts fire. */
+/** promtool checks the alert rules. Prometheus scrapes real processes, and its alerts fire. */
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { createServer } from 'node:net';
+import { basename, join } from 'node:path';
 import { freePorts } from '../../support/free-ports.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { until } from '../../support/until.ts';
+import { pm2, withPm2 } from './pm2.ts';
 import { answers, pay, Recipes, secret } from './recipes.ts';
 
 const rulesFile = join(projectRoot(), 'examples/monitoring/alerts.yaml');
@@ -21,6 +23,16 @@ const troubledJobs = `
 peer.schedule('yearly', '0 0 1 1 *', () => Promise.reject(new Error('full')), { catchUp: 4e10 });
 const report = peer.singleton('report', () => {}, { per: 'fire' });
 await peer.ready().then(() => report()).then(() => report());`;
+
+const failingWorker = `
+peer.singleton('inbox', () => Promise.reject(new Error('401')), { per: 'always' });`;
+
+const laterRemoved = `
+peer.schedule('digest', 1_000, () => {});
+peer.singleton('outbox', ({ signal }) => sleep(1e9, null, { signal }), { per: 'always' });`;
+
+/** Waits until a query has a result. */
+type Finds = (query: string) => Promise<void>;
 
 interface Voter {
   readonly origin: string;
@@ -38,7 +50,7 @@ export function withPromtool(): Promise<void> {
   });
 }
 
-/** The rule for one job fires if its last run is too old, and if no run is known. */
+/** The rules for one job fire if its last run is too old or unknown, or if it keeps restarting. */
 async function testJobRule(recipes: Recipes): Promise<void> {
   const series = 'lockmesh_job_last_start_timestamp_seconds{job_name="payroll"}';
   const firesAfter = (hours: number, isFiring: boolean) => {
@@ -53,6 +65,18 @@ async function testJobRule(recipes: Recipes): Promise<void> {
       alert_rule_test: [firesAfter(73, false), firesAfter(76, true)],
     },
     { interval: '5m', alert_rule_test: [firesAfter(1, true)] },
+    {
+      interval: '1m',
+      input_series: [{ series: series.replace('payroll', 'outbox'), values: '0+60x20 1200+0x20' }],
+      alert_rule_test: [
+        {
+          alertname: 'OutboxRestarting',
+          eval_time: '20m',
+          exp_alerts: [{ exp_labels: { job_name: 'outbox' } }],
+        },
+        { alertname: 'OutboxRestarting', eval_time: '30m' },
+      ],
+    },
   ];
   const file = { rule_files: [jobRuleFile], evaluation_interval: '5m', tests };
   recipes.write('own-test.yaml', JSON.stringify(file));
@@ -61,7 +85,7 @@ async function testJobRule(recipes: Recipes): Promise<void> {
 
 export function underPrometheus(): Promise<void> {
   return Recipes.use([], async (recipes) => {
-    const [port, http, metrics, ...ports] = await freePorts(12);
+    const [http, metrics, ...ports] = await freePorts(11);
     const voters = votersOf(recipes, ports);
     // Only a peer with discover has the time of a founding, which one alert rule needs.
     writeServer(recipes, 'discover', metrics);
@@ -69,36 +93,108 @@ export function underPrometheus(): Promise<void> {
     const folder = join(recipes.folder, 'locks');
     recipes.start(['discover.mjs'], { HOST: host, PORT: `${http}`, LOCKMESH_DISCOVER: folder });
     const targets = [...voters.map(({ target }) => target), `${host}:${metrics}`];
-    const config = {
-      global: { evaluation_interval: '500ms', scrape_interval: '1s' },
-      rule_files: ['alerts.yaml'],
-      scrape_configs: [{ job_name: 'billing', static_configs: [{ targets }] }],
-    };
-    recipes.write('prometheus.yaml', JSON.stringify(config));
-    // promtool tests the real waiting times.
-    const hurried = rules
-      .replaceAll(/for: \w+/g, 'for: 1s')
-      .replace(') + 60', ') + 1')
-      .replace(':15s]', ':1s]');
-    recipes.write('alerts.yaml', hurried);
-    const flags = ['--config.file=prometheus.yaml', '--storage.tsdb.path=data', '--log.level=warn'];
-    const prometheus = spawn('prometheus', [...flags, `--web.listen-address=${host}:${port}`], {
-      cwd: recipes.folder,
-      stdio: 'inherit',
-    });
-    await once(prometheus, 'spawn');
-    const ended = once(prometheus, 'exit');
-    try {
-      await loseAndRegainQuorum(`http://${host}:${port}`, voters);
+    await withPrometheus(recipes, targets, async (finds) => {
+      await loseAndRegainQuorum(finds, voters);
       for (const target of [voters[0]?.target, `${host}:${metrics}`]) {
         const input = await (await fetch(`http://${target}/metrics`)).text();
         execFileSync('promtool', ['check', 'metrics'], { input });
       }
-    } finally {
-      prometheus.kill();
-      await ended;
-    }
+    });
   });
+}
+
+/** Four processes in PM2's cluster mode run the manual's metrics code, through a reload. */
+export function alertsUnderPm2(): Promise<void> {
+  return withPm2(async (recipes) => {
+    const [http] = await freePorts(1);
+    const metrics = await consecutivePorts(4);
+    linkClient(recipes);
+    const deploy = (command: string, jobs: string): Promise<unknown> => {
+      writeServer(recipes, 'measured', metrics[0]);
+      recipes.write('measured.mjs', recipes.read('measured.mjs') + failingWorker + jobs);
+      return recipes.run(pm2, command, 'ecosystem.config.cjs');
+    };
+    const config = recipes.read('ecosystem.config.cjs').replace('3000', `${http}`);
+    const local = config.replace('homedir()', '__dirname').replace('server.', 'measured.');
+    recipes.write('ecosystem.config.cjs', local);
+    await deploy('start', laterRemoved);
+    const targets = metrics.map((port) => `${host}:${port}`);
+    await withPrometheus(recipes, targets, async (finds) => {
+      const firing = (alert: string, job: string): string => {
+        return `ALERTS{alertname="${alert}",alertstate="firing",job_name=~"${job}"}`;
+      };
+      await finds('count(lockmesh_worker_running{job_name="outbox"}) == 4');
+      await finds(firing('LockmeshWorkerFailing', 'inbox'));
+      await finds(`absent(${firing('OutboxNotRunning', '.*')})`);
+      await finds('lockmesh_job_scheduled{job_name="digest"} == 1');
+      await deploy('reload', '');
+      await finds(firing('OutboxNotRunning', '.*'));
+      await finds(firing('LockmeshJobNotScheduled', 'digest'));
+      await finds(`absent(${firing('LockmeshJobOverdue', 'digest')})`);
+      await finds('count(lockmesh_worker_failures_total{job_name="inbox"} > 0) == 4');
+    });
+  });
+}
+
+async function consecutivePorts(length: number): Promise<number[]> {
+  const isFree = (port: number): Promise<boolean> =>
+    new Promise((resolve) => {
+      const server = createServer().on('error', () => resolve(false));
+      server.listen(port, host, () => server.close(() => resolve(true)));
+    });
+  for (;;) {
+    const [first = 0] = await freePorts(1);
+    const ports = Array.from({ length }, (_, offset) => first + offset);
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return ports;
+  }
+}
+
+async function withPrometheus(
+  recipes: Recipes,
+  targets: readonly string[],
+  check: (finds: Finds) => Promise<void>,
+): Promise<void> {
+  const [port] = await freePorts(1);
+  const config = {
+    global: { evaluation_interval: '500ms', scrape_interval: '1s' },
+    rule_files: ['alerts.yaml', 'job-alert.yaml'],
+    scrape_configs: [{ job_name: 'billing', static_configs: [{ targets }] }],
+  };
+  recipes.write('prometheus.yaml', JSON.stringify(config));
+  for (const file of [rulesFile, jobRuleFile]) {
+    // promtool tests the real waiting times.
+    const hurried = readFileSync(file, 'utf8')
+      .replaceAll(/for: \w+/g, 'for: 1s')
+      .replaceAll(/\) ([+>]) 60/g, ') $1 1')
+      .replace('[2m]', '[3s]')
+      .replace(':15s]', ':1s]');
+    recipes.write(basename(file), hurried);
+  }
+  const flags = ['--config.file=prometheus.yaml', '--storage.tsdb.path=data', '--log.level=warn'];
+  const prometheus = spawn('prometheus', [...flags, `--web.listen-address=${host}:${port}`], {
+    cwd: recipes.folder,
+    stdio: 'inherit',
+  });
+  await once(prometheus, 'spawn');
+  const ended = once(prometheus, 'exit');
+  const origin = `http://${host}:${port}`;
+  const finds: Finds = (query) =>
+    until(query, async () => {
+      const response = await fetch(`${origin}/api/v1/query?${new URLSearchParams({ query })}`);
+      return JSON.parse(await response.text()).data.result.length > 0;
+    });
+  try {
+    await answers(`${origin}/-/ready`);
+    await check(finds);
+  } finally {
+    prometheus.kill();
+    await ended;
+  }
+}
+
+function linkClient(recipes: Recipes): void {
+  const client = 'node_modules/prom-client';
+  symlinkSync(join(projectRoot(), client), join(recipes.folder, client));
 }
 
 /** The server of examples/deploy, with the metrics of docs/operating.md. */
@@ -108,8 +204,7 @@ function writeServer(recipes: Recipes, name: string, metricsPort: number | undef
 }
 
 function votersOf(recipes: Recipes, ports: readonly number[]): readonly Voter[] {
-  const client = 'node_modules/prom-client';
-  symlinkSync(join(projectRoot(), client), join(recipes.folder, client));
+  linkClient(recipes);
   const ids = ['a', 'b', 'c'];
   return ids.map((id, at) => {
     const [http, metrics] = [ports[3 + at], ports[6 + at]];
@@ -128,17 +223,11 @@ function votersOf(recipes: Recipes, ports: readonly number[]): readonly Voter[] 
   });
 }
 
-async function loseAndRegainQuorum(prometheus: string, voters: readonly Voter[]): Promise<void> {
-  const finds = (query: string): Promise<void> =>
-    until(query, async () => {
-      const response = await fetch(`${prometheus}/api/v1/query?${new URLSearchParams({ query })}`);
-      return JSON.parse(await response.text()).data.result.length > 0;
-    });
+async function loseAndRegainQuorum(finds: Finds, voters: readonly Voter[]): Promise<void> {
   const firing = (alert: string) => `ALERTS{alertname="${alert}",alertstate="firing",peer="a"}`;
   const children = voters.map((voter) => voter.start());
   for (const { origin } of voters) await answers(`${origin}/readyz`);
   await Promise.all([...voters, ...voters].map(({ origin }) => pay(origin)));
-  await answers(`${prometheus}/-/ready`);
   await finds('count(lockmesh_grants_total{peer=~"a|b|c"} == 2) == 3');
   await finds('count(lockmesh_round_trip_seconds) == 6');
   await finds('sum(lockmesh_handover_duration_seconds_count) > 0');

@@ -21,7 +21,9 @@ function restore(peer: Peer, end: RunEnd): void {
   const next = fire + day;
   const run = { peer: 'old', lock: 'bill', fire, startedAt: fire, end, intervalMs: day };
   const saved = { ...run, attempt: 1, retries: 0, next };
-  vi.spyOn(parts.schedules, 'all').mockReturnValue([{ name: 'bill', next: new Date(next), saved }]);
+  vi.spyOn(parts.schedules, 'all').mockReturnValue([
+    { name: 'bill', progress: { due: fire, next }, saved },
+  ]);
 }
 
 test('a saved failure appears in lists and metrics until the mesh has a record', async () => {

@@ -140,7 +140,7 @@ test('the response of an older voter counts, and hides no schedule field', async
   expect(report).toMatchObject({ jobs: [{ attempt: 1, next }], unanswered: [] });
 });
 
-test('doctor and the dashboard report failed and overdue jobs, with exit code 0', async () => {
+test('doctor and the dashboard report failed and missed jobs, with exit code 0', async () => {
   const { world, b, view } = await setUp();
   const stopped = b.schedule('backup', hour, () => {}, atOnce);
   b.schedule('healthy', hour, () => {}, atOnce);
@@ -149,15 +149,16 @@ test('doctor and the dashboard report failed and overdue jobs, with exit code 0'
   b.schedule('mail', hour, fail);
   await world.run(stopped.stop(), 170_000);
   const answer = await world.run(doctor(view));
-  const alarm = '1 job is overdue and 1 job has failed.';
-  expect(textOf(answer)).toContain(
-    `No problems found in the mesh. 4 of 4 peers responded. ${alarm}`,
+  const alarm = '1 job has failed and 1 unscheduled job has missed a run.';
+  expect(answer.lines[0].text).toBe(
+    `${alarm} The mesh itself has no problems. 4 of 4 peers responded.`,
   );
-  expect(textOf(answer)).toContain('! Job backup is overdue.');
+  expect(textOf(answer)).toContain('! Job backup is not scheduled, and has missed a run.');
+  expect((await world.run(showJob(view, 'backup'))).exitCode).toBe(1);
   expect(textOf(answer)).toMatch(/! Job mail has failed\..*\n {2}Error: disk\\x1b/);
   expect(answer).toMatchObject({
     exitCode: 0,
-    json: { faults: [], jobs: [{ name: 'backup' }, { name: 'mail' }] },
+    json: { faults: [], jobs: [{ name: 'mail' }, { name: 'backup' }] },
   });
   const feed = new JobsFeed(view);
   await world.run(feed.refresh());
@@ -229,7 +230,7 @@ test('a job does not count as failed during the retry of its first failure', asy
   expect(await gauge('job_failed')).toBe(0);
 });
 
-test('a failing worker is counted across instances, and disappears once it runs', async () => {
+test('a failing worker is counted across instances, and recovers once it runs', async () => {
   const { world, b, m, view, jobs, gauge } = await setUp();
   let starts = 0;
   for (const peer of [b, m])
@@ -242,10 +243,10 @@ test('a failing worker is counted across instances, and disappears once it runs'
   const rows = [{ error: expect.stringContaining('disk'), health: 'bad' }];
   expect(await feed.card('')).toMatchObject({ alarm: '1 job has failed.', rows });
   await world.advance(10_000);
-  expect(await jobs()).toEqual([]);
+  expect(await jobs()).toMatchObject([{ outcome: 'running', failures: 0 }]);
 });
 
-test('a worker that fails slowly stays listed, until a run returns', async () => {
+test('a worker that fails slowly counts as failed, until a run returns', async () => {
   const { world, m, jobs } = await setUp();
   const ends = [fail, fail, () => {}, never];
   const slow = () => new Promise((done) => world.runtime('m').setTimer(90_000, done));
@@ -253,5 +254,73 @@ test('a worker that fails slowly stays listed, until a run returns', async () =>
   await world.advance(265_000);
   expect(await jobs()).toMatchObject([{ worker: true, failures: 2 }]);
   await world.advance(10_000);
-  expect(await jobs()).toEqual([]);
+  expect(await jobs()).toMatchObject([{ outcome: 'running', failures: 0 }]);
+});
+
+test('removed jobs do not displace a failed or an overdue job from a short list', async () => {
+  const { world, b, m, view } = await setUp();
+  const removed = [...'abcd'].map((name) => m.schedule(name, hour, fail, atOnce));
+  b.schedule('y-hung', hour, never, atOnce);
+  b.schedule('z-failed', hour, fail);
+  await world.advance(100);
+  await world.run(Promise.all(removed.map((job) => job.stop())), 170_000);
+  expect(await world.run(view.jobs({ limit: 3 }))).toMatchObject({
+    jobs: [{ name: 'z-failed' }, { name: 'y-hung' }, { name: 'a', scheduled: false }],
+    total: 6,
+  });
+});
+
+test('a job that has never got its lock becomes overdue', async () => {
+  const { world, b, m, next, view, gauge } = await setUp();
+  void errorOf(b.withLock('mail', never));
+  m.schedule('mail', hour, fail);
+  await world.advance(170_000);
+  b.schedule('mail', hour, fail);
+  const answer = await world.run(doctor(view));
+  expect(textOf(answer)).toMatch(/^1 job is overdue.*! Job mail is overdue/s);
+  expect(answer.json.planned).toEqual([{ name: 'mail', next, overdue: true }]);
+  expect(await gauge('job_next_timestamp_seconds')).toBe(next / 1_000);
+});
+
+test.each([
+  ['is made less frequent', hour, '@yearly', 0, false],
+  ['is made more frequent, and is paused', '@daily', hour, 0, true],
+  ['is down at its due time', hour, hour, 110_000, true],
+])('if a job %s (%s to %s after %d ms), overdue is %s', async (_what, from, to, ms, overdue) => {
+  const { world, b, m, view } = await setUp();
+  b.schedule('healthy', hour, () => {});
+  const job = m.schedule('due', from, () => {});
+  await world.run(job.run().then(job.stop), 100 + ms);
+  void errorOf(b.withLock('due', never));
+  m.schedule('due', to, fail);
+  await world.advance(170_000);
+  const { jobs } = await world.run(view.jobs({ limit: 1 }));
+  expect(jobs).toMatchObject([{ name: 'due', overdue, scheduled: true }]);
+});
+
+test('a job stays overdue beside a peer that cannot report its schedules', async () => {
+  const { world, m, jobs, gauge } = await setUp();
+  m.schedule('other', '@yearly', fail);
+  const job = m.schedule('mail', hour, () => {});
+  await world.run(job.run().then(job.stop), 170_000);
+  expect(await gauge('job_scheduled')).toBe(0);
+  world.network.onSend = ({ bytes }) => {
+    const text = Buffer.from(bytes).toString('latin1');
+    return Buffer.from(text.replace('"registered":', '"unknown":'), 'latin1');
+  };
+  const [{ overdue, scheduled }] = await jobs();
+  expect([overdue, scheduled]).toEqual([true, undefined]);
+});
+
+test('the banner and the table both count an overdue job that has failed', async () => {
+  const { world, b, view } = await setUp();
+  const works = [fail, never];
+  b.schedule('mail', 10_000, () => works.shift()());
+  await world.advance(100_000);
+  const feed = new JobsFeed(view);
+  await world.run(feed.refresh());
+  expect(await feed.card('')).toMatchObject({
+    alarm: '1 job is overdue and 1 job has failed.',
+    summary: '1 job: 1 overdue and 1 failed.',
+  });
 });

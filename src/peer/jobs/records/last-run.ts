@@ -51,6 +51,8 @@ export interface LastRun {
   readonly prior?: JobHealth | undefined;
   /** Whether this is a failed run of a singleton with `per: 'always'` (rule 15.28). */
   readonly isWorker?: boolean | undefined;
+  /** The recent time between a worker's failures, or 0 after its first (rule 15.28). */
+  readonly gapMs?: number | undefined;
   /** Only a schedule writes the remaining fields. `next` is the due time after `fire`. */
   readonly attempt?: number | undefined;
   readonly retries?: number | undefined;
@@ -89,6 +91,7 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
     }),
   ),
   isWorker: orAbsent(isFlag),
+  gapMs: orAbsent(isAmount),
   attempt: orAbsent(isAmount),
   retries: orAbsent(isAmount),
   next: orAbsent(isAmount),

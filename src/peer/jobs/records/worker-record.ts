@@ -11,11 +11,19 @@ import type { LastRun } from './last-run.ts';
 import type { JobContext } from './record-access.ts';
 import { recordName } from './record-names.ts';
 
+/** Failures that are at most this far apart always count as consecutive. */
+const gapMsMax = 20 * 60_000;
+
 /**
- * A failure expires after `ms` plus the duration of the failed run, up to `runMsMax`. A worker that
- * always fails with a slow timeout therefore stays listed during its next run.
+ * Share of the earlier gap that remains after a failure. It keeps one short run from hiding a slow
+ * pattern, while a burst of failures, as in an outage, quickly reduces the gap.
  */
-const expiry = { ms: 60_000, runMsMax: 600_000 };
+const gapDecay = 0.8;
+
+/** Returns how long a worker must go without a further failure to count as recovered. */
+export function recoveryMsOf(gapMs: number): number {
+  return 60_000 + 2 * gapMs;
+}
 
 export class WorkerRecord {
   readonly #context: JobContext;
@@ -40,6 +48,9 @@ export class WorkerRecord {
     const { record } = read;
     // A schedule with the same name relies on its record.
     if (record?.isHistory && record.ageMs < record.keepMs) return;
+    const previous = failureIn(record);
+    const sinceMs = record && previous ? Math.min(record.ageMs, gapMsMax) : 0;
+    const gapMs = Math.round(Math.max(sinceMs, gapDecay * (previous?.gapMs ?? 0)));
     const run: LastRun | null = thrown && {
       peer: options.id,
       fire: null,
@@ -48,9 +59,10 @@ export class WorkerRecord {
       lock: lock.name,
       intervalMs: null,
       isWorker: true,
-      prior: priorHealth(failureIn(record), false),
+      gapMs,
+      prior: priorHealth(previous, false),
     };
-    const keepMs = expiry.ms + Math.min(afterMs, expiry.runMsMax);
+    const keepMs = Math.max(gapMsMax, recoveryMsOf(gapMs));
     records.send(lock, name, { value: JSON.stringify(run), keepMs, isHistory: false });
   }
 }

@@ -126,7 +126,8 @@ export function dayAmbiguityOf(when: unknown): string | null {
   return (
     `${describeValue(when)} restricts both the day of the month and the weekday. ` +
     `${hasStar ? 'Unlike' : 'As'} in Unix cron, the job runs on days that match either field. To ` +
-    `run only on days that match both, as in node-cron and Spring, write the weekday as +${weekday}.`
+    'run only on days that match both, as in node-cron and Spring, ' +
+    `write the weekday as +${weekday}.`
   );
 }
 

@@ -20,6 +20,7 @@ import { ScheduleRecord } from './schedule-record.ts';
 import { type ManualRun, ScheduleRunner, type Sleep } from './schedule-runner.ts';
 import { blockedWarning, waitingWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
+import type { Span } from './timetable.ts';
 
 /** Maximum sleep. Timers stop during a suspension, and the wall clock may jump (rule 15.18). */
 const sleepMsMax = 10_000;
@@ -40,6 +41,7 @@ export class MeshSchedule implements RunnableSchedule {
   /** The loop, and the pending calls of `run`. */
   readonly #tasks = new Set<Promise<unknown>>();
   #calledAt: number;
+  #progress: Span;
   #lock: HeldLock | null = null;
   /** Callback that ends the loop's sleep early; `null` while the loop is awake. */
   #wake: (() => void) | null = null;
@@ -53,12 +55,27 @@ export class MeshSchedule implements RunnableSchedule {
     this.#runner = new ScheduleRunner(context, job, this.#record);
     this.#onStop = onStop;
     this.#calledAt = context.runtime.wall();
+    this.#progress = job.timetable(this.#calledAt);
     this.#tasks.add(runHoldingNothing(() => this.#loop()));
   }
 
   get next(): RunnableSchedule['next'] {
     if (this.#stop.signal.aborted) return null;
     return dateOf(this.#job.timetable(this.#context.runtime.wall()).next);
+  }
+
+  get timing(): string {
+    return this.#job.timing;
+  }
+
+  /**
+   * The due times around this instance's last step, for the monitoring tools. They fall behind
+   * while the instance waits for the lock or runs the job.
+   */
+  get progress(): Span {
+    const now = this.#context.runtime.wall();
+    // The wall clock may have been set back (rule 15.18).
+    return now < this.#progress.due ? this.#job.timetable(now) : this.#progress;
   }
 
   /** The run that this peer last saw in the job's file, for the monitoring tools. */
@@ -194,7 +211,11 @@ export class MeshSchedule implements RunnableSchedule {
     lock.grant.beginWork();
     try {
       const stepContext = { lock, stop: this.#stop.signal, calledAt: this.#calledAt, manual };
-      return await this.#runner.step(stepContext);
+      const span = this.#job.timetable(this.#context.runtime.wall());
+      const sleep = await this.#runner.step(stepContext);
+      // A due time may have passed while the step was reading the record.
+      this.#progress = span.next === sleep.until ? span : this.#job.timetable(sleep.until - 1);
+      return sleep;
     } finally {
       if (this.#lock === lock) this.#lock = null;
       lock.grant.endWork();

@@ -82,7 +82,7 @@ export function hungWarning(run: Attempt): PeerWarning {
 
 export function overlapWarning(run: Attempt): PeerWarning {
   const message =
-    `Attempt ${run.attempt} of job ${describeNames([run.lock])} is still running, although it has ` +
+    `Attempt ${run.attempt} of job ${describeNames([run.lock])} is still running, although it ` +
     'lost its lock and its signal was aborted. The next attempt is due, and will run beside it. ' +
     'Pass the signal to every call that the job awaits, or increase maxHold or retryDelay.';
   return { type: 'ignored-signal', message, ...fieldsOf(run) };

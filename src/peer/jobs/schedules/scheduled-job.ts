@@ -13,6 +13,8 @@ export interface ScheduledJob extends RunPolicy {
   readonly name: string;
   readonly work: (run: ScheduledRun) => unknown;
   readonly timetable: Timetable;
+  /** The expression and time zone, for comparing the schedules of two peers. */
+  readonly timing: string;
   readonly maxHoldMs: number;
 }
 

@@ -42,7 +42,7 @@ export class Schedules {
   }
 
   /** Returns the schedules that have not been stopped. */
-  all(): Iterable<Pick<MeshSchedule, 'name' | 'next' | 'saved'>> {
+  all(): Iterable<Pick<MeshSchedule, 'name' | 'progress' | 'saved' | 'timing'>> {
     return this.#byName.values();
   }
 
@@ -56,6 +56,7 @@ export class Schedules {
       name,
       work,
       timetable: this.#timetableOf(when, timezone),
+      timing: `${when} ${timezone}`,
       catchUpMs: catchUp === undefined ? null : msOf(catchUp, 'catchUp', act),
       maxHoldMs: maxHoldOf(maxHold, act),
       retries: retriesOf(retries),

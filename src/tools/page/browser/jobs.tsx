@@ -54,7 +54,7 @@ function Row(row: JobRow) {
           {health ? <Sign health={health} /> : <span class="sign runs" />} {outcome}
         </td>
         <td class={isOverdue ? 'figure late warning' : 'figure'}>
-          {isOverdue && <span class="tag">overdue</span>} {started}
+          {row.tag && <span class="tag">{row.tag}</span>} {started}
         </td>
         <td>{peer}</td>
         <td class="figure">{took}</td>

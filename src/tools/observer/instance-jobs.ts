@@ -1,0 +1,59 @@
+/**
+ * Fetches the schedules and running workers of all instances. Only the peer that registered a job
+ * knows about it, so members are queried too.
+ */
+
+import { isText, listOf } from '../../peer/options/shapes.ts';
+import type { Asker } from './asker.ts';
+import { askedMembersMax } from './mesh-report.ts';
+import { isOwnSchedules, type OwnSchedules } from './own-schedules.ts';
+import type { Selection } from './questions.ts';
+import { isListedRun, type ListedRun } from './voter-runs.ts';
+
+export interface InstanceJobs {
+  readonly schedules: readonly OwnSchedules[];
+  /** Whether every peer has reported all of its schedules. */
+  readonly isComplete: boolean;
+  readonly workers: readonly ListedRun[];
+}
+
+export async function askInstances(asker: Asker, selection: Selection): Promise<InstanceJobs> {
+  const { mesh, options, peer } = asker.parts;
+  const { members } = peer.status();
+  const ids = [...new Set([peer.id, ...mesh.options.voters, ...members.slice(0, askedMembersMax)])];
+  const [lists, workers] = await Promise.all([
+    askForSchedules(asker, ids, selection),
+    Promise.all(
+      ids.map((id) => asker.ask(id, { type: 'workers', selection }, listOf(isListedRun))),
+    ),
+  ]);
+  // A member has no links to other members.
+  const hasAskedAll = mesh.options.voters.includes(options.id) && members.length <= askedMembersMax;
+  return {
+    schedules: lists.filter((list) => list !== null),
+    isComplete: hasAskedAll && lists.every((list) => list?.registered !== undefined),
+    workers: workers.flatMap((answer) => answer?.value ?? []),
+  };
+}
+
+/**
+ * Most instances have the same schedules, so only one peer per digest is asked for its list.
+ *
+ * @returns the lists, and `null` for each failed query
+ */
+async function askForSchedules(
+  { ask }: Asker,
+  ids: readonly string[],
+  selection: Selection,
+): Promise<(OwnSchedules | null)[]> {
+  const digests = new Set(['']);
+  const asking = ids.map(async (id) => {
+    const digest = await ask(id, { type: 'schedules-digest' }, isText);
+    if (digest === null) return [null];
+    if (digests.has(digest.value)) return [];
+    digests.add(digest.value);
+    const answer = await ask(id, { type: 'schedules', selection }, isOwnSchedules);
+    return [answer?.value ?? null];
+  });
+  return (await Promise.all(asking)).flat();
+}
