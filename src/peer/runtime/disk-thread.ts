@@ -93,7 +93,14 @@ function createWorker(): Worker | null {
     const threads = process.getBuiltinModule('node:worker_threads');
     // Without flags and `NODE_OPTIONS`, the thread does not load the application's preload scripts.
     const isolation = { env: {}, execArgv: [], stderr: true, stdout: true };
-    return new threads.Worker(program, { ...isolation, eval: true, name: 'lockmesh' });
+    // V8 otherwise reserves hundreds of megabytes, and aborts the process if `ulimit -v` denies it.
+    const resourceLimits = { codeRangeSizeMb: 16 };
+    return new threads.Worker(program, {
+      ...isolation,
+      resourceLimits,
+      eval: true,
+      name: 'lockmesh',
+    });
   } catch {
     // The process has reached its limit of threads or files.
     return null;

@@ -381,3 +381,12 @@ test.each([
   expect(starts).toHaveLength(3);
   expect(ignored.map(({ attempt }) => attempt).sort()).toEqual(attempts);
 });
+
+test('a manual run warns if it starts beside an aborted attempt', async () => {
+  const mesh = await onePeer();
+  const work = ({ attempt }) => attempt === 1 && gate().opened;
+  const { jobs, warnings } = scheduleOn(mesh, hour, { catchUp: hour, maxHold: 1_000, work });
+  await mesh.world.advance(5_000);
+  await mesh.world.run(jobs[0].run(), 10);
+  expect(warnings().map(({ type }) => type)).toEqual(['job-failed', 'ignored-signal']);
+});

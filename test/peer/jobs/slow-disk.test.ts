@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest';
 import { latestSavedRun } from '../../../src/peer/jobs/schedules/saved-run-format.ts';
-import { gate } from '../../support/waiting.ts';
+import { gate, warningsOf } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
 import { hour, scheduleOn } from './schedule-on.ts';
 
@@ -143,4 +143,26 @@ test.each([
   void mesh.peer.close({ drain });
   await mesh.world.advance(ms);
   expect(mesh.peer.status().state).toBe('closed');
+});
+
+test('close() without a drain saves the backlog of a slow disk', async () => {
+  const { disk, outcomes, peer, world } = await setUp();
+  disk.callMs = 10;
+  const jobs = Array.from({ length: 200 }, (_, job) => peer.schedule(`${job}`, hour, () => {}));
+  await world.advance(5_000);
+  await world.run(Promise.all(jobs.map((job) => job.run())), 2_100);
+  expect(outcomes()).not.toContain('succeeded');
+  const atClose = await world.run(peer.close().then(outcomes), 5_000);
+  expect(atClose).toEqual(Array(200).fill('succeeded'));
+});
+
+test('a job that cannot repeat does not hold up the drain on a broken disk', async () => {
+  const { disk, peer, world } = await setUp();
+  disk.isFull = true;
+  await world.run(peer.schedule('job', hour, () => {}).run(), 10);
+  const warnings = warningsOf(peer);
+  void peer.close({ drain: 20_000 });
+  await world.advance(500);
+  expect(peer.status().state).toBe('closed');
+  expect(warnings.at(-1).message).toMatch('Closing without saving the last run of 1 job.');
 });

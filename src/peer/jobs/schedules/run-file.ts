@@ -94,13 +94,13 @@ export class RunFile {
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
     if (this.#pending !== null || !isSameState(run, this.saved)) {
       this.#pending = { lock, run };
+      this.#context.unsaved.set(this.#hash, this);
+      this.#context.unsaved.keepNewest(unsavedMax);
       await this.#runBriefly();
     }
     this.#failedSaves = this.#pending === null ? 0 : this.#failedSaves + 1;
     if (this.#pending === null) return;
     if (this.#task !== null) this.#savedRuns.warnUnsaved(lock.name, slowDiskError());
-    this.#context.unsaved.set(this.#hash, this);
-    this.#context.unsaved.keepNewest(unsavedMax);
     this.saveWithinDrain();
   }
 
@@ -110,15 +110,23 @@ export class RunFile {
     if (life.state === 'draining') void calls.drain.include(this.#retryWhileDraining());
   }
 
+  /** Tries the pending save again, unless it is in progress. Never rejects. */
+  finish(): Promise<void> {
+    return this.#task ?? this.#start();
+  }
+
   async #retryWhileDraining(): Promise<void> {
     const { calls, runtime } = this.#context;
+    const mayRepeat = this.#job.retries > 0 || (this.#job.catchUpMs ?? 0) > 0;
     const deadline = runtime.monotonic() + drainMsMax;
     while (this.#pending !== null && runtime.monotonic() < deadline) {
-      const task = this.#task ?? this.#start();
+      const task = this.finish();
       await wait<void>({ runtime, ms: drainRetryMs, signal: calls.drain.ended }, (resolve) => {
         void task.then(() => this.#pending === null && resolve());
         return undefined;
       });
+      // Waiting for a broken disk is worth the downtime only if it can prevent a repeated run.
+      if (this.#task === null && !mayRepeat) return;
     }
   }
 

@@ -69,6 +69,8 @@ export class ScheduleRunner {
   readonly #record: ScheduleRecord;
   /** This instance's last attempt, while its outcome may be missing from the record. */
   #unrecorded: Attempt | null = null;
+  /** Warns if the last aborted attempt still runs. A manual run can start before it is due. */
+  #onAttempt: (() => void) | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob, record: ScheduleRecord) {
     this.#context = context;
@@ -170,6 +172,7 @@ export class ScheduleRunner {
       throw stop.reason;
     }
     lock.throwIfLost();
+    this.#onAttempt?.();
     const ended = await this.#work(stepContext, run);
     this.#unrecorded = ended;
     // If the lock is lost, leave it to the next holder to record the failure.
@@ -223,7 +226,10 @@ export class ScheduleRunner {
     const { runtime, warner } = this.#context;
     const untilNextMs = Math.min(retryDelayOf(run) ?? never, run.next - runtime.wall());
     const limits = { runtime, ms: Math.max(stopMsMin, untilNextMs), signal: stop };
-    wait(limits, (resolve) => void Promise.allSettled([working]).then(resolve)).then(
+    wait(limits, (resolve) => {
+      this.#onAttempt = () => resolve(undefined);
+      return void Promise.allSettled([working]).then(resolve);
+    }).then(
       (settled) => settled ?? warner.warn(overlapWarning(run)),
       () => {}, // the schedule has stopped
     );

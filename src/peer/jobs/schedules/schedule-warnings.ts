@@ -131,6 +131,14 @@ export function unsavedWarning(job: string, path: string, cause: unknown): PeerW
   return { type: 'records', message, cause, job };
 }
 
+export function unsavedAtCloseWarning(count: number): PeerWarning {
+  const message =
+    `Closing without saving the last run of ${count} ${count === 1 ? 'job' : 'jobs'}. After a ` +
+    'full shutdown, retries and catchUp might repeat a run that was not saved. Check the disk, ' +
+    'or increase the "drain" option of close().';
+  return { type: 'records', message };
+}
+
 /** Returns the warning fields for an attempt. A schedule's lock is named after its job. */
 function fieldsOf({ attempt, fire, lock }: Attempt): Pick<PeerWarning, 'attempt' | 'due' | 'job'> {
   return { job: lock, due: dateOf(fire), attempt };

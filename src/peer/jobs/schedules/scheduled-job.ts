@@ -23,5 +23,5 @@ export interface ScheduleContext extends JobContext {
   /** `null` unless the peer is in single-host mode. */
   readonly savedRuns: SavedRuns | null;
   /** The files that have a pending save, by job hash. Their schedules may have stopped. */
-  readonly unsaved: Table<string, { saveWithinDrain(): void }>;
+  readonly unsaved: Table<string, { finish(): Promise<void>; saveWithinDrain(): void }>;
 }

@@ -8,18 +8,23 @@ import { describeNames } from '../../api/words.ts';
 import { maxHoldOf } from '../../locks/lock-request.ts';
 import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../../options/checks.ts';
 import { isAmount } from '../../options/shapes.ts';
+import { wait } from '../../runtime/wait.ts';
 import type { JobContext } from '../records/record-access.ts';
 import { ambiguityOf, dayAmbiguityOf } from './cron-dialects.ts';
 import { JobPacer } from './job-pacer.ts';
 import { MeshSchedule } from './mesh-schedule.ts';
 import { defaultRetryDelayMs } from './next-step.ts';
 import { SavedRuns } from './saved-runs.ts';
+import { unsavedAtCloseWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 import { type Timetable, timetableOf } from './timetable.ts';
 
 const act = 'schedule';
 
 const knownOptions = ['catchUp', 'maxHold', 'retries', 'retryDelay', 'timezone'];
+
+/** Time that `close()` allows for pending saves, even without a drain. */
+const finishMs = 5_000;
 
 const timetablesMax = 1_000;
 
@@ -82,6 +87,19 @@ export class Schedules {
   close(): void {
     for (const schedule of this.#byName.values()) void schedule.stop();
     for (const file of this.#context.unsaved.values()) file.saveWithinDrain();
+  }
+
+  get hasUnsavedRuns(): boolean {
+    return this.#context.unsaved.size > 0;
+  }
+
+  /** Waits for the backlog of a slow disk, unless the drain has allowed enough time (rule 15.26). */
+  async finishSaves(): Promise<void> {
+    const { life, runtime, unsaved, warner } = this.#context;
+    const saving = Promise.all([...unsaved.values()].map((file) => file.finish()));
+    const ms = Math.max(0, finishMs - life.drainMs);
+    await wait({ runtime, ms }, (resolve) => void saving.then(resolve));
+    if (unsaved.size > 0) warner.warn(unsavedAtCloseWarning(unsaved.size));
   }
 
   #warnIfAmbiguous(job: string, when: string | number): void {
