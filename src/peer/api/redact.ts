@@ -6,19 +6,21 @@
  */
 const beforePassword = /:\/\/[^/:["]*:(?!\d{1,5}[/"])/;
 
-const queryParameter = /([?&][\w.-]{0,40}(?:password|pwd)=)[^&\s]+/;
+/** A query parameter, or a JDBC property, whose value may contain any separator. */
+const urlParameter =
+  /([?&][\w.-]{0,40}(?:password|pwd)=)(?!["'])[^&\s]+|(;\w{0,40}(?:password|pwd)=)(?!["'])\S+/gi;
 
 /**
  * An environment variable, a flag or a connection string property. Its value may contain any
  * separator, and also spaces if it is quoted. A truncated value has no closing quote.
  */
-const otherAssignment = /(password=|pwd=)(?:\\?(?:".*?(?:(?<!\\)"|$)|'.*?(?:(?<!\\)'|$))\S*|\S+)/;
-
-const passwordAssignment = new RegExp(`${queryParameter.source}|${otherAssignment.source}`, 'gim');
+const otherAssignment = /(password=|pwd=)(?!…)(?:\\?(["']).*?(?:(?<!\\)\2|$)\S*|\S+)/gim;
 
 /** Call this before truncating, because a truncated URL no longer shows where its password ends. */
 export function redact(text: string): string {
-  return text.replace(passwordAssignment, '$1$2…').replace(/:\/\/\S+/g, redactUserInfo);
+  // Assignments come last, because they could remove the `@` that ends a URL's password.
+  const inUrls = text.replace(urlParameter, '$1$2…').replace(/:\/\/\S+/g, redactUserInfo);
+  return inUrls.replace(otherAssignment, '$1…');
 }
 
 function redactUserInfo(url: string): string {

@@ -21,6 +21,9 @@ test.each([
   ["host=db password='open sesame' user='app'", "host=db password=… user='app'"],
   ['mysqldump --password=sesame app', 'mysqldump --password=… app'],
   ['mysqldump --password="open ses\nat dump', 'mysqldump --password=…\nat dump'],
+  ['postgres://app:sesamepwd=x@db/app', 'postgres://app:…@db/app'],
+  ['jdbc:sqlserver://db:1433;password=se@same', 'jdbc:sqlserver://db:1433;password=…'],
+  ["cd /&&PGPASSWORD='open sesame' psql", 'cd /&&PGPASSWORD=… psql'],
 ])('%s is shown as %s', (text, shown) => {
   expect(redact(text)).toBe(shown);
 });
