@@ -25,7 +25,9 @@ const program = `
     if (!modules.has(path)) throw new Error(\`\${entry} does not import \${file}\`);
     const exports = {};
     loaded.set(path, exports);
-    const run = require('node:vm').compileFunction(modules.get(path), ['exports', 'require']);
+    const run = require('node:vm').compileFunction(modules.get(path), ['exports', 'require'], {
+      filename: path, // the simulator recognizes the library's own timers by their file
+    });
     run(exports, (id) => (id.startsWith('.') ? load(join(dirname(path), id)) : requirePackage(id)));
     return exports;
   }
