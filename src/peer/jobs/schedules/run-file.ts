@@ -30,6 +30,7 @@ const unsavedMax = 100_000;
 interface Save {
   readonly lock: HeldLock;
   readonly run: LastRun | null;
+  hasFailed?: boolean;
 }
 
 export class RunFile {
@@ -92,7 +93,12 @@ export class RunFile {
 
   /** Saves the run if it is not in the file. Never rejects. */
   async save(lock: HeldLock, run: LastRun | null): Promise<void> {
-    if (this.#pending !== null || !isSameState(run, this.saved)) {
+    // Do not replace an identical save in progress, because a different lock needs another read.
+    const pending = this.#pending;
+    const isCovered = pending
+      ? !pending.hasFailed && isSameState(run, pending.run)
+      : isSameState(run, this.saved);
+    if (!isCovered) {
       this.#pending = { lock, run };
       this.#context.unsaved.set(this.#hash, this);
       this.#context.unsaved.keepNewest(unsavedMax);
@@ -154,6 +160,7 @@ export class RunFile {
       while (this.#pending !== null && this.#pending !== tried && life.state !== 'closed') {
         tried = this.#pending;
         const isDone = await this.#write(tried);
+        tried.hasFailed = !isDone;
         if (isDone && this.#pending === tried) this.#pending = null;
       }
       if (this.#pending === null && unsaved.get(this.#hash) === this) unsaved.delete(this.#hash);
