@@ -105,6 +105,7 @@ groups:
 
       # A schedule() job has not started 6 minutes after its due time. Either its previous run is
       # still in progress, another caller holds its lock, or its instances were down at that time.
+      # While a peer is unresponsive or runs 0.5.0 or earlier, this also fires for removed jobs.
       - alert: LockmeshJobOverdue
         expr: >-
           time() - max by (job, namespace, mesh, job_name) (
@@ -135,7 +136,7 @@ groups:
 
       # A schedule() job has failed, and no retry is expected. The alert stays active for 10 minutes
       # after the next success, so a frequent job that often fails raises only one alert. Once a
-      # removed job has missed a run, the previous rule takes over.
+      # removed job has missed a run, the previous rule takes over. Until then, silence it.
       - alert: LockmeshJobFailed
         expr: >-
           max by (job, namespace, mesh, job_name) (max_over_time(

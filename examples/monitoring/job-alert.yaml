@@ -18,15 +18,15 @@ groups:
         for: 5m
 
   # Alerts for a single worker. A worker that no instance starts has no series, so only a rule with
-  # its name can detect that.
+  # its name can detect that. If several environments share this Prometheus, add their labels to
+  # each selector. Both rules assume that the worker runs until it is stopped.
   - name: outbox
     rules:
       - alert: OutboxNotRunning
         expr: absent(lockmesh_worker_running{job_name="outbox"} == 1)
         for: 5m
 
-      # For a worker that should run until it is stopped. If it catches an error and returns, it is
-      # restarted, but does not count as failed.
+      # A worker that catches an error and returns is restarted, but does not count as failed.
       - alert: OutboxRestarting
         expr: >-
           max by (job_name) (

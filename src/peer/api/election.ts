@@ -67,12 +67,12 @@ export interface LeaderTerm extends AbortSignal {
  * discarded. Calling `downgrade()` rejects with an `InvalidStateError`. Give your tasks the signal
  * from `term`, because `lock.signal` aborts only if the lock is lost or revoked
  */
-export type LeaderCallback<T> = {
+export interface LeaderCallback<T> {
   (term: LeaderTerm, lock: Lock): T;
   // With a property, TypeScript lets a mock of `run` or `singleton` declare a `LeaderWork` instead.
   /** @hidden */
   readonly name?: string;
-};
+}
 
 /**
  * A {@link LeaderCallback} that uses its first argument only as a signal, so you can also call it
@@ -150,6 +150,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * You do not have to await this method. Closing the election or the peer never causes an
    * unhandled rejection.
    *
+   * @typeParam Mocked exists only for typed stubs of this method, and does not affect callers
    * @returns the result of `work`, after this peer has stepped down. If you call `peer.close()`,
    * the promise resolves to `undefined` once `work` has settled. The declared return type does not
    * include `undefined`, so remember to check for it if you use the result
@@ -170,7 +171,7 @@ export interface Election extends AsyncDisposable, EventEmitter {
    * ```
    */
   run<T, Mocked extends never = never>(
-    // `Mocked` does not affect callers. It lets a stub of this method declare a `LeaderWork`.
+    // `Mocked` lets a stub of this method declare a `LeaderWork`.
     work: (term: LeaderTerm | Mocked, lock: Lock) => T,
     options?: CampaignOptions,
   ): Promise<Awaited<T>>;

@@ -112,7 +112,8 @@ Outcomes:
   no result   the process crashed or shut down, or the run lost its lock. The
               run is not repeated unless the job uses schedule() with retries
   overdue     the next run is late (see below)
-  missed      the next run is late, and no instance schedules the job
+  missed      the next run is late, and no instance schedules the job. Until
+              then, the job is marked only as not scheduled
 
 A schedule() job is overdue if it has not started within one minute of its
 scheduled time. For other jobs, lockmesh takes the longest of the last 8 gaps
@@ -129,7 +130,7 @@ Exit codes:
   0  the mesh can grant locks. Jobs affect the exit code only if you pass NAME
   1  there is no quorum, or the named job has one of these problems:
        - it is overdue, or is not scheduled and has missed a run
-       - it has no recorded run
+       - it has not run yet
        - it is a worker that runs nowhere, or has not recovered from a failure
        - its outcome is "failed" or "no result", and no retry is expected
 ${failures}

@@ -133,14 +133,14 @@ const readings: Readonly<Record<string, Reading>> = {
     read: ({ peer }) => peer.status().change?.waitingFor.map((id) => [id, 1] as const) ?? [],
   },
   /**
-   * Series are exported for at most 1,000 jobs: failed and overdue jobs first, in the order of
-   * docs/api/lockmesh.observer.md#type-jobsreport. The limit is per scrape: Prometheus still
+   * Series are exported for at most 1,000 jobs: failed and overdue jobs first, as in the output of
+   * `lockmesh jobs`. The limit is per scrape: Prometheus still
    * keeps the series of every job name it has seen. Pass unique values such as order IDs as the
    * `fire` argument, not as part of the job name. If you cannot rename the jobs, drop their series
    * with `metric_relabel_configs`.
    */
   jobs: {
-    help: 'Number of jobs with a recorded run, including those not exported as separate series.',
+    help: 'Number of jobs and workers that have run, including those without their own series.',
     read: async ({ jobs }) => (await jobs())?.total ?? [],
   },
   /**
@@ -158,7 +158,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
   /**
    * Based on the last 8 intervals, and absent until the second occurrence. For a `schedule()` job,
-   * the value is instead the gap between its last and next scheduled times.
+   * the value is instead the gap between two scheduled times, as of its last run.
    */
   job_interval_seconds: {
     help: 'Longest recent interval between two occurrences of a job.',

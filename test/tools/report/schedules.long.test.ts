@@ -150,9 +150,7 @@ test('doctor and the dashboard report failed and missed jobs, with exit code 0',
   await world.run(stopped.stop(), 170_000);
   const answer = await world.run(doctor(view));
   const alarm = '1 job has failed and 1 unscheduled job has missed a run.';
-  expect(answer.lines[0].text).toBe(
-    `${alarm} The mesh itself has no problems. 4 of 4 peers responded.`,
-  );
+  expect(answer.lines[0].text).toBe(`${alarm} No mesh problems found. 4 of 4 peers responded.`);
   expect(textOf(answer)).toContain('! Job backup is not scheduled, and has missed a run.');
   expect((await world.run(showJob(view, 'backup'))).exitCode).toBe(1);
   expect(textOf(answer)).toMatch(/! Job mail has failed\..*\n {2}Error: disk\\x1b/);

@@ -65,12 +65,43 @@ test.each([
   for (const peer of [a, m]) peer.singleton('outbox', work, always);
   while (failures < runs.length) {
     await world.advance(29_999);
-    if (failures >= 3)
-      expect(await series('job_consecutive_failures')).toMatchObject([{ value: failures }]);
+    const [{ value }] = await series('job_consecutive_failures');
+    if (failures >= 3) expect(value).toBeGreaterThanOrEqual(3);
   }
   expect(await show()).toMatchObject({ exitCode: 1 });
   await world.advance(minutes * 60_000);
   expect(await show()).toMatchObject({ exitCode: 0, json: { jobs: [{ failures: 0 }] } });
   const [onA, onM] = await series('worker_failures_total');
   expect(onA.value + onM.value).toBe(runs.length);
+});
+
+test('one failure after a recovery does not reach the threshold of the alert', async () => {
+  const { world, a, series } = await setUp();
+  const runs = [0, 0, 0, 0, 600_000];
+  const work = (signal) => {
+    if (runs.length === 0) return untilAborted(signal);
+    return new Promise((_resolve, reject) => world.runtime('a').setTimer(runs.shift(), reject));
+  };
+  a.singleton('outbox', work, always);
+  await world.advance(610_000);
+  expect(await series('job_consecutive_failures')).toMatchObject([{ value: 2 }]);
+});
+
+test('a worker that has replaced a schedule records its failures after an hour', async () => {
+  const { world, a, show } = await setUp();
+  const job = a.schedule('outbox', 60_000, () => {});
+  await world.run(job.run().then(job.stop), 3_700_000);
+  a.singleton('outbox', () => Promise.reject(new Error('401')), always);
+  await world.advance(5_000);
+  expect(await show()).toMatchObject({ exitCode: 1, json: { jobs: [{ lastError: '401' }] } });
+});
+
+test('a truncated list counts each worker once', async () => {
+  const { world, a } = await setUp();
+  for (const name of 'xyz') {
+    const runs = [() => Promise.reject(new Error('401')), untilAborted];
+    a.singleton(name, (signal) => runs.shift()(signal), always);
+  }
+  await world.advance(5_000);
+  expect(await world.run(observePeer(a).jobs({ limit: 1 }))).toMatchObject({ total: 3 });
 });

@@ -5,6 +5,7 @@
 
 import type { StoredRecord } from '../../../protocol/model/record.ts';
 import type { SettledWork } from '../../elections/campaign.ts';
+import { aheadMsMax } from '../singletons/occurrence.ts';
 import { describeFailure, errorMax } from './describe-failure.ts';
 import { priorHealth } from './job-health.ts';
 import type { LastRun } from './last-run.ts';
@@ -46,11 +47,13 @@ export class WorkerRecord {
     const read = await records.read(lock, name, stop).catch(() => null);
     if (read?.outcome !== 'ok' || !lock.held) return;
     const { record } = read;
-    // A schedule with the same name relies on its record.
-    if (record?.isHistory && record.ageMs < record.keepMs) return;
+    if (record !== null && isNeededByJob(record, runtime.wall())) return;
     const previous = failureIn(record);
     const sinceMs = record && previous ? Math.min(record.ageMs, gapMsMax) : 0;
     const gapMs = Math.round(Math.max(sinceMs, gapDecay * (previous?.gapMs ?? 0)));
+    // Failures from which the worker had recovered count as one, so two incidents raise no alert.
+    const hadRecovered = sinceMs >= recoveryMsOf(previous?.gapMs ?? 0);
+    const counted = previous && hadRecovered ? { ...previous, prior: undefined } : previous;
     const run: LastRun | null = thrown && {
       peer: options.id,
       fire: null,
@@ -60,11 +63,21 @@ export class WorkerRecord {
       intervalMs: null,
       isWorker: true,
       gapMs,
-      prior: priorHealth(previous, false),
+      prior: priorHealth(counted, false),
     };
     const keepMs = Math.max(gapMsMax, recoveryMsOf(gapMs));
     records.send(lock, name, { value: JSON.stringify(run), keepMs, isHistory: false });
   }
+}
+
+/**
+ * Returns whether a job with the same name relies on the record. A schedule does so only until its
+ * next run is due on every clock, and the worker may have replaced that schedule.
+ */
+function isNeededByJob({ ageMs, isHistory, keepMs, value }: StoredRecord, wall: number): boolean {
+  if (!isHistory || ageMs >= keepMs) return false;
+  const run: LastRun | null = JSON.parse(value);
+  return wall < (run?.next ?? Infinity) + aheadMsMax;
 }
 
 /** Returns the worker's last failure. Records expire lazily, so this checks the record's age. */
