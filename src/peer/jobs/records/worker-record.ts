@@ -5,7 +5,6 @@
 
 import type { StoredRecord } from '../../../protocol/model/record.ts';
 import type { SettledWork } from '../../elections/campaign.ts';
-import { aheadMsMax } from '../singletons/occurrence.ts';
 import { describeFailure, errorMax } from './describe-failure.ts';
 import { priorHealth } from './job-health.ts';
 import type { LastRun } from './last-run.ts';
@@ -20,6 +19,9 @@ const gapMsMax = 20 * 60_000;
  * pattern, while a burst of failures, as in an outage, quickly reduces the gap.
  */
 const gapDecay = 0.8;
+
+/** The clock skew that schedules tolerate (rule 15.18). */
+const skewMsMax = 3_600_000;
 
 /** Returns how long a worker must go without a further failure to count as recovered. */
 export function recoveryMsOf(gapMs: number): number {
@@ -77,7 +79,7 @@ export class WorkerRecord {
 function isNeededByJob({ ageMs, isHistory, keepMs, value }: StoredRecord, wall: number): boolean {
   if (!isHistory || ageMs >= keepMs) return false;
   const run: LastRun | null = JSON.parse(value);
-  return wall < (run?.next ?? Infinity) + aheadMsMax;
+  return wall < (run?.next ?? Infinity) + skewMsMax;
 }
 
 /** Returns the worker's last failure. Records expire lazily, so this checks the record's age. */

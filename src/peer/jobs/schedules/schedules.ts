@@ -93,7 +93,7 @@ export class Schedules {
     return this.#context.unsaved.size > 0;
   }
 
-  /** Waits for the backlog of a slow disk, unless the drain has allowed enough time (rule 15.26). */
+  /** Waits for the backlog of a slow disk, unless the drain was long enough (rule 15.26). */
   async finishSaves(): Promise<void> {
     const { life, runtime, unsaved, warner } = this.#context;
     const saving = Promise.all([...unsaved.values()].map((file) => file.finish()));
