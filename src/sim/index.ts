@@ -53,7 +53,12 @@ export type {
   SimStopOptions,
 } from './scenario/sim-node.ts';
 export type { SimPartition, SimPartitionOptions } from './scenario/sim-partition.ts';
-export type { SimProcess, SimService, SimSleepOptions } from './scenario/sim-process.ts';
+export type {
+  SimLoadOptions,
+  SimProcess,
+  SimService,
+  SimSleepOptions,
+} from './scenario/sim-process.ts';
 export type { SimRandom } from './scenario/sim-random.ts';
 export type { SimSteps } from './scenario/sim-steps.ts';
 export type { SimPassing, SimUntilOptions } from './scenario/sim-waiting.ts';

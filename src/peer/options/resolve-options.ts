@@ -76,7 +76,7 @@ export interface ResolvedOptions extends ResolvedLimits {
 }
 
 /** All valid option names. The type makes the compiler reject a missing or misspelled name. */
-const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
+export const optionNames: Readonly<Record<keyof PeerOptions, true>> = Object.freeze({
   advertise: true,
   allowSteal: true,
   deadlockProbeAfter: true,

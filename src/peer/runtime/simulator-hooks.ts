@@ -7,7 +7,7 @@ import type { Peer } from '../api/peer.ts';
 
 export interface SimulatorHooks {
   /** Returns the calling simulated process's peer, or `undefined` outside a simulation. */
-  createPeer(): Peer | undefined;
+  createPeer(options: unknown): Peer | undefined;
   isInProcess(): boolean;
   /** Fails the run if the caller is part of a simulation. */
   onRealPeerUsed(): void;

@@ -6,11 +6,13 @@
 import { createHook, type HookCallbacks } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { Socket } from 'node:net';
+import zlib from 'node:zlib';
 import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simulator-hooks.ts';
 import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
-import { guardWith, type Patch, patchOwn } from './patch.ts';
+import { guardWith, type Patch, patch, patchOwn } from './patch.ts';
+import { awaitIfAddon } from './pool-work.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 import { currentApplication, currentRun } from './run-context.ts';
 
@@ -40,7 +42,6 @@ const poolTasks = new Set([
   'GETADDRINFOREQWRAP',
   'PBKDF2REQUEST',
   'SCRYPTREQUEST',
-  'ZLIB',
 ]);
 
 /** Test runners set real timers when a program logs or asserts. */
@@ -82,6 +83,19 @@ export function patchSocketWrites(): Patch {
   return patchOwn(Socket.prototype, 'write', guard);
 }
 
+/** Guards the method that all zlib streams inherit. Synchronous use of such an object skips it. */
+export function patchZlibStreams(): Patch {
+  const { prototype } = Reflect.get(zlib, 'Gzip');
+  const guard = guardWith(prototype._transform, {
+    apply: (target, stream, args) => {
+      const instead = 'use a function such as zlib.gzip(), or wrap this call in sim.real()';
+      if (isInService()) throw reportEscape({ label: 'a zlib stream', instead });
+      return Reflect.apply(target, stream, args);
+    },
+  });
+  return patch(prototype, '_transform', guard);
+}
+
 /** Returns whether the caller is a simulated process, or one of its requests. */
 function isInService(): boolean {
   const clock = currentRun()?.clock;
@@ -89,12 +103,13 @@ function isInService(): boolean {
 }
 
 const hooks: SimulatorHooks = {
-  createPeer() {
+  createPeer(options) {
     if (currentRun() === undefined) return undefined;
     const application = currentApplication();
     if (application?.peer === undefined)
       throw reportEscape({ label: 'createPeer outside a program', instead: peerAdvice });
     application.hasCreatedPeer = true;
+    currentRun()?.simulation?.onCreatePeer(options);
     return application.peer;
   },
   isInProcess: () => currentApplication() !== undefined,
@@ -108,8 +123,10 @@ function onFetch(): void {
   if (currentRun()) reportEscape({ label: 'fetch', instead: mockAdvice });
 }
 
-function onResource(_id: number, type: string): void {
+function onResource(id: number, type: string, ...[, resource]: [number, object]): void {
+  if (type === 'PROMISE' || type === 'TickObject') return;
   const isTimer = type === 'Timeout' || type === 'Immediate';
+  if (!isTimer) awaitIfAddon(id, type, resource);
   if (!isTimer && type !== 'MESSAGEPORT' && !poolTasks.has(type)) return;
   if (!isInService()) return;
   const stack = stackOf(onResource);
@@ -123,9 +140,7 @@ function onResource(_id: number, type: string): void {
       reportEscape(savedTimer);
   } else if (type !== 'MESSAGEPORT') {
     // The synchronous functions create the same resources.
-    const isSynchronous = /\b(\w+Sync|syncBufferWrapper)\b.*\(node:(zlib|internal\/crypto)/.test(
-      stack,
-    );
+    const isSynchronous = /\b\w+Sync\b.*\(node:internal\/crypto/.test(stack);
     if (!isSynchronous)
       reportEscape({ label: 'a function that uses the thread pool', instead: realWorkAdvice });
   } else if (stack.includes('node:internal/modules/esm/hooks')) reportEscape(dynamicImport);

@@ -1,10 +1,7 @@
 /**
  * Lists the functions that a simulated run must not call, and what to use instead. They read the
- * real time, use real randomness, reach other processes, or complete in real time. Timers and
- * most random functions have stand-ins, which replace them wherever there is a simulated clock.
- *
- * For example, `readFileSync` is allowed but `readFile` is not, because its result would arrive at
- * a different point in each run.
+ * real time, use real randomness, reach other processes, or complete in real time. Most have
+ * stand-ins, which replace them wherever there is a simulated clock.
  */
 
 import childProcess from 'node:child_process';
@@ -144,8 +141,6 @@ function files(): readonly GuardedName[] {
     ...named(fsPromises, { prefix: 'fs.promises.', instead }, functionsOf(fsPromises, /^[a-z]/)),
     ...named(fs, { prefix: 'fs.', instead }, [
       ...withSyncForm(fs),
-      'createReadStream',
-      'createWriteStream',
       'openAsBlob',
       'watch',
       'watchFile',
@@ -160,7 +155,7 @@ function pool(): readonly GuardedName[] {
   const subtleNames = functionsOf(Object.getPrototypeOf(subtle), /^(?!constructor)/);
   return [
     ...named(zlib, { prefix: 'zlib.', instead }, withSyncForm(zlib)),
-    ...named(crypto, { prefix: 'crypto.', instead }, withSyncForm(crypto)),
+    ...named(crypto, { prefix: 'crypto.', instead }, [...withSyncForm(crypto), 'sign', 'verify']),
     ...named(
       subtle,
       { prefix: 'crypto.subtle.', instead: 'use node:crypto, or wrap this call in sim.real()' },

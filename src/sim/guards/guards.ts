@@ -11,7 +11,7 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
-import { detectEscapes, patchSocketWrites } from './escapes.ts';
+import { detectEscapes, patchSocketWrites, patchZlibStreams } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
 import { patchRequire } from './module-copies.ts';
 import {
@@ -24,6 +24,7 @@ import {
   patch,
   unguarded,
 } from './patch.ts';
+import { poolStandIn } from './pool-work.ts';
 import { patchProcess } from './process-guards.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 import {
@@ -59,19 +60,21 @@ export function installGuards(): () => void {
  * Runs `body` with the guards active, including in any promises, microtasks and timers it starts.
  *
  * @param onViolation defaults to the listener of the enclosing run
- * @param onUncaught receives the errors that would crash a real process
  * @throws {Error} if the guards are not installed
  */
 export function runGuarded<T>(
   body: () => T,
   onViolation?: ViolationListener,
-  onUncaught?: Run['onUncaught'],
+  { onUncaught, simulation }: Partial<Run> = {},
 ): T {
   if (installations.size === 0)
     throw new Error(
       'Cannot start the simulation: the guards that block real timers and I/O are not installed',
     );
-  return runIn({ onViolation: onViolation ?? currentRun()?.onViolation, onUncaught }, body);
+  return runIn(
+    { onViolation: onViolation ?? currentRun()?.onViolation, onUncaught, simulation },
+    body,
+  );
 }
 
 function patchAll(): readonly Patch[] {
@@ -93,7 +96,7 @@ function patchAll(): readonly Patch[] {
       if (isCallable(owner[name])) made.push(patch(owner, name, clearing(owner[name])));
     }
   }
-  made.push(...patchProcess(), patchRequire(), patchSocketWrites());
+  made.push(...patchProcess(), patchRequire(), patchSocketWrites(), patchZlibStreams());
   stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();
@@ -155,7 +158,10 @@ function clearing(original: Callable): Callable {
 
 /** Creates a guard that calls a stand-in or throws inside a run, and calls `original` otherwise. */
 function guardOf(original: Callable, call: RefusedCall): Callable {
-  const standIn = timerStandIns[call.label.replace('timers.', '')] ?? randomStandIns[call.label];
+  const standIn =
+    timerStandIns[call.label.replace('timers.', '')] ??
+    randomStandIns[call.label] ??
+    poolStandIn(call.label);
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
       const isLog = call.label === 'fs.write' && isCallable(args.at(-1));
@@ -163,7 +169,7 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
       const clock = currentRun()?.clock;
       if (standIn && clock) {
         const real = (...given: unknown[]): unknown => Reflect.apply(target, self, given);
-        return standIn({ clock, real }, ...(args as never[]));
+        return standIn({ clock, real, self }, ...(args as never[]));
       }
       refuseInRun(call, apply);
       return Reflect.apply(target, self, args);

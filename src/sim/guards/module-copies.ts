@@ -1,5 +1,7 @@
 /**
- * Gives a simulated process its own copy of a service's modules. Packages are loaded only once.
+ * Gives a simulated process its own copy of a service's modules. Packages are loaded only once,
+ * unless `copy` lists them.
+ *
  * An ES module is copied by adding the process's tag to its URL. Node cannot unload such a copy.
  */
 
@@ -9,7 +11,7 @@ import { isInPackage } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import type { Kernel } from '../world/kernel.ts';
 import { guardWith, type Patch, patch } from './patch.ts';
-import { currentApplication, type Run, runIn } from './run-context.ts';
+import { currentApplication, enterRun, type Run, runIn } from './run-context.ts';
 
 type Exports = Record<string, unknown>;
 
@@ -37,7 +39,10 @@ export function load(url, context, next) {
 }`;
 
 /** Node's functions for registering the hooks. The synchronous one is missing before Node 22.15. */
-const loader: { register(url: string): void; registerHooks?(hooks: object): unknown } = Module;
+const loader: {
+  register(url: string): void;
+  registerHooks?(hooks: object): { deregister(): void };
+} = Module;
 
 /** A module through which the first module of a graph tells `importCopy` that it is running. */
 const listenersUrl = dataUrl('export default new Map()');
@@ -63,12 +68,17 @@ export function importCopy(url: URL, { application, kernel, run }: Importer): Pr
   const start = async (onLinked: () => void): Promise<Exports> => {
     preparing ??= runIn(undefined, prepare);
     const listeners = await preparing;
-    const { default: format } = await import(new URL('?lockmesh-format', url).href);
-    if (format.startsWith('commonjs')) {
+    if ((await formatOf(url)).startsWith('commonjs')) {
       onLinked();
       const require = createRequire(url);
       const exported: unknown = require(fileURLToPath(url));
       return { default: exported, ...Object(exported) };
+    }
+    if (application.copiedPackages.size > 0) {
+      throw new TypeError(
+        `Cannot load ${url.href}: the "copy" option requires a CommonJS service, but this is an ES ` +
+          'module. Compile it to CommonJS, or create an instance of the package in your service',
+      );
     }
     // Node links the whole graph before it runs the first import.
     listeners.set(id, onLinked);
@@ -81,21 +91,41 @@ export function importCopy(url: URL, { application, kernel, run }: Importer): Pr
   return new Promise((resolve, reject) => {
     kernel.waitFor((done) => {
       const onLinked = (): void => {
-        linking.isLinking = false;
+        // Synchronous hooks run in this context, and may leave work behind, as tsx does when it
+        // writes its cache. That work must stay outside the run.
+        if (loader.registerHooks) enterRun(run);
+        else linking.isLinking = false;
         done();
       };
       void runIn(linking, () => start(onLinked))
         .then(resolve, reject)
-        .then(onLinked);
+        .then(done);
     });
   });
 }
 
 /** Registers the hooks. They stay, but change only URLs that have one of the two queries. */
 async function prepare(): Promise<Map<number, () => void>> {
-  if (loader.registerHooks) loader.registerHooks(await import(dataUrl(hooks)));
+  if (loader.registerHooks)
+    loader.registerHooks({ resolve: (await import(dataUrl(hooks))).resolve });
   else loader.register(dataUrl(hooks));
   return (await import(listenersUrl)).default;
+}
+
+const formats = new Map<string, string>();
+
+async function formatOf(url: URL): Promise<string> {
+  const known = formats.get(url.href);
+  if (known !== undefined) return known;
+  // On some Node versions, any synchronous `load` hook changes how CommonJS files are imported.
+  const hook = loader.registerHooks?.({ load: (await import(dataUrl(hooks))).load });
+  try {
+    const { default: format } = await import(new URL('?lockmesh-format', url).href);
+    formats.set(url.href, format);
+    return format;
+  } finally {
+    hook?.deregister();
+  }
 }
 
 function dataUrl(source: string): string {
@@ -110,15 +140,23 @@ export function patchRequire(): Patch {
       const load = (): unknown => Reflect.apply(target, parent, args);
       if (application?.modules === undefined) return load();
       const [id] = args;
-      if (!Module.isBuiltin(id) && !/^lockmesh(\/|$)/.test(id) && !isInPackage(parent.filename)) {
+      if (!Module.isBuiltin(id) && !/^lockmesh(\/|$)/.test(id) && parent.filename) {
         const file = createRequire(parent.filename).resolve(id);
-        if (!isInPackage(file)) return requireCopy(application, file, load);
+        if (isCopied(application, file)) return requireCopy(application, file, load);
       }
       // Only the first run loads a package, so its top level must not affect that run.
       return runIn(undefined, load);
     },
   });
   return patch(Module.prototype, 'require', guard);
+}
+
+/** A service's file is copied even if a package requires it, as TypeORM does with its entities. */
+function isCopied({ copiedPackages }: Application, file: string): boolean {
+  // A native addon cannot be loaded twice.
+  if (file.endsWith('.node')) return false;
+  const name = /.*\/node_modules\/((@[^/]+\/)?[^/]+)/.exec(file.replaceAll('\\', '/'))?.[1];
+  return name === undefined ? !isInPackage(file) : copiedPackages.has(name);
 }
 
 function requireCopy({ modules }: Application, file: string, load: () => unknown): unknown {

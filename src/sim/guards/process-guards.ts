@@ -31,7 +31,10 @@ export function patchProcess(): Patch[] {
         return result === events ? process : result;
       }),
     ),
-    ...inProcess('exit', (application, [code]) => exit(application, Number(code ?? 0))),
+    ...inProcess('exit', (application, [code]) => {
+      const assigned = currentRun()?.simulation?.takeExitCode();
+      return exit(application, Number(code ?? assigned ?? 0));
+    }),
     ...inProcess('abort', (application) => terminate(application, 'aborts')),
     ...inProcess('kill', (application, [pid, signal = 'SIGTERM'], real) => {
       if (Number(pid) !== process.pid || signal === 0) return real();

@@ -12,10 +12,9 @@ export interface RefusedCall {
 }
 
 /**
- * Thrown when code in a simulation uses sockets, child processes, files, a real peer or a real
+ * Thrown when code in a simulation uses the real network, child processes, a real peer or a real
  * timer. These calls are blocked because they could make two runs with the same seed behave
- * differently. Synchronous file system calls are still allowed, as is `fs.write`, which loggers
- * depend on.
+ * differently.
  */
 export class RealWorldError extends Error {
   override readonly name = 'RealWorldError';

@@ -25,11 +25,22 @@ export interface Clock {
   sleep(ms: number, callback: () => void): { cancel(): void };
 }
 
+/** The parts of a running simulation that the guards use. */
+export interface Simulation {
+  /** Runs `act` while virtual time stands still. `what` names it in the error for a timeout. */
+  real<T>(what: string, act: () => T | Promise<T>): Promise<T>;
+  onCreatePeer(options: unknown): void;
+  /** Returns the value that simulated code has assigned to `process.exitCode`, and undoes that. */
+  takeExitCode(): number;
+}
+
 export interface Run {
   readonly clock?: Clock;
+  readonly simulation?: Simulation | undefined;
   /** Whether the guards are suspended, because Node is reading modules for `load`. */
   isLinking?: boolean;
   readonly onViolation: ViolationListener | undefined;
+  /** Receives the errors that would crash a real process. */
   readonly onUncaught: ((error: unknown, node: string | undefined) => void) | undefined;
 }
 
@@ -55,6 +66,11 @@ export function currentApplication(): Application | undefined {
 /** Runs `body`, and everything that it starts, in `run`, or outside the simulation. */
 export function runIn<T>(run: Run | undefined, body: () => T): T {
   return runs.run(run, body);
+}
+
+/** Moves the rest of the current callback, and everything that it starts, into `run`. */
+export function enterRun(run: Run | undefined): void {
+  runs.enterWith(run);
 }
 
 /** Calls a callback that has no caller to throw to. An error fails the current run. */

@@ -4,6 +4,8 @@ import type { Clock } from './run-context.ts';
 
 export interface StandInCall {
   readonly clock: Clock;
+  /** The object whose method was called. */
+  readonly self: unknown;
   /** Calls Node's own function, so that it validates the arguments. */
   real(...args: unknown[]): unknown;
 }

@@ -1,30 +1,53 @@
-/** Selects the log lines, requests and faults that a failure report shows first. */
+/** Selects the log lines, requests, locks, errors and faults that a failure report shows. */
 
 import { printable } from '../../peer/api/printable.ts';
+import { describeNames, messageOf } from '../../peer/api/words.ts';
+import type { WatchedCore } from '../../peer/runtime/runtime.ts';
+import type { ClaimId } from '../../protocol/model/ids.ts';
+import type { Resource } from '../../protocol/model/message.ts';
 import { describeRequest } from '../trace/describe-request.ts';
-import type { SeenFault, SeenRequest, World, WorldListener } from '../world/world.ts';
+import type { Host } from '../world/host.ts';
+import type { SeenFault, SeenRequest, SeenStep, World, WorldListener } from '../world/world.ts';
 import { formatMs } from './waits.ts';
 
 interface Entry {
   /** Position among all entries of the run. */
   readonly index: number;
   readonly atMs: number;
-  readonly content: string | SeenRequest;
+  /** Builds the line. Most entries are never shown. */
+  text(): string;
+}
+
+interface Claim {
+  readonly resources: readonly Resource[];
+  grant: Entry | null;
 }
 
 /** How many log lines are shown from the start of the run, and from its end. */
 const logs = { first: 5, last: 15 };
 const faultsMax = 16;
 
-/** Number of requests that are shown before a log line, a fault or the failure. */
+const lossesMax = 8;
+
+/** The first error is always kept, because it may explain the others. */
+const errorsMax = 5;
+
+/** Number of requests and grants that are shown before a log line or a fault. */
 const contextMax = 2;
+
+/** Number of requests and grants that are shown before the failure. */
+const recentMax = 20;
 
 export class ApplicationLog implements WorldListener {
   readonly #world: World;
   /** Each group is a log line or a fault, with the requests around it. */
   readonly #logs: Entry[][] = [];
   readonly #faults: Entry[][] = [];
-  readonly #requests: Entry[] = [];
+  /** Each group is a lost lock, with its grant. */
+  readonly #losses: Entry[][] = [];
+  readonly #errors: Entry[] = [];
+  readonly #recent: Entry[] = [];
+  readonly #claims = new WeakMap<WatchedCore, Map<ClaimId, Claim>>();
   /** By host, the ended fault whose group gets that host's next request. */
   readonly #resumed = new Map<string, Entry[]>();
   #count = 0;
@@ -34,15 +57,30 @@ export class ApplicationLog implements WorldListener {
   }
 
   log(line: string): void {
-    this.#logs.push([...this.#requests, this.#entry(`log: ${line}`)]);
+    this.#logs.push([...this.#recent.slice(-contextMax), this.#entry(() => `log: ${line}`)]);
     if (this.#logs.length > logs.first + logs.last) this.#logs.splice(logs.first, 1);
   }
 
-  onStep(): void {}
+  onWorkError({ name }: Host, error: unknown): void {
+    const entry = this.#entry(() => `${name}: a job or worker threw: ${messageOf(error)}`);
+    if (this.#errors.push(entry) > errorsMax) this.#errors.splice(1, 1);
+  }
+
+  onStep({ core, host, step: { input, outputs } }: SeenStep): void {
+    let claims = this.#claims.get(core);
+    if (input.type === 'acquire') {
+      claims ??= new Map();
+      this.#claims.set(core, claims.set(input.claim, { resources: input.resources, grant: null }));
+    } else if (input.type === 'release') claims?.delete(input.claim);
+    for (const output of outputs) {
+      if (output.type === 'granted') this.#onGranted(host, claims?.get(output.claim), output.token);
+      if (output.type === 'lost') this.#onLost(host, claims?.get(output.claim), output.reason);
+      if (output.type === 'lost' || output.type === 'failed') claims?.delete(output.claim);
+    }
+  }
 
   onRequest(request: SeenRequest): void {
-    const entry = this.#entry(request);
-    if (this.#requests.push(entry) > contextMax) this.#requests.shift();
+    const entry = this.#addRecent(() => `${request.host}: ${describeRequest(request)}`);
     this.#resumed.get(request.host)?.push(entry);
     this.#resumed.delete(request.host);
   }
@@ -58,23 +96,43 @@ export class ApplicationLog implements WorldListener {
 
   /** Returns the lines in order, with `…` where entries are omitted. */
   lines(): string[] {
-    const entries = [...new Set([...this.#logs, ...this.#faults, this.#requests].flat())];
+    const groups = [...this.#logs, ...this.#faults, ...this.#losses, this.#errors, this.#recent];
+    const entries = [...new Set(groups.flat())];
     entries.sort((one, other) => one.index - other.index);
-    return entries.flatMap(({ atMs, content, index }, at) => {
-      const text =
-        typeof content === 'string' ? content : `${content.host}: ${describeRequest(content)}`;
-      const line = `${formatMs(atMs)}  ${printable(text)}`;
+    return entries.flatMap(({ atMs, index, text }, at) => {
+      const line = `${formatMs(atMs)}  ${printable(text())}`;
       return index === (entries[at - 1]?.index ?? 0) + 1 ? line : ['…', line];
     });
   }
 
+  #onGranted({ name }: Host, claim: Claim | undefined, token: number): void {
+    if (claim)
+      claim.grant = this.#addRecent(() => `${name} acquired ${namesOf(claim)} (token ${token})`);
+  }
+
+  #onLost({ name }: Host, claim: Claim | undefined, reason: string): void {
+    if (!claim?.grant) return;
+    const loss = this.#entry(() => `${name} lost ${namesOf(claim)} (${reason})`);
+    if (this.#losses.push([claim.grant, loss]) > lossesMax) this.#losses.shift();
+  }
+
+  #addRecent(text: Entry['text']): Entry {
+    const entry = this.#entry(text);
+    if (this.#recent.push(entry) > recentMax) this.#recent.shift();
+    return entry;
+  }
+
   #addFault(text: string): Entry[] {
-    const group = [...this.#requests, this.#entry(text)];
+    const group = [...this.#recent.slice(-contextMax), this.#entry(() => text)];
     if (this.#faults.push(group) > faultsMax) this.#faults.shift();
     return group;
   }
 
-  #entry(content: Entry['content']): Entry {
-    return { index: ++this.#count, atMs: this.#world.nowMs, content };
+  #entry(text: Entry['text']): Entry {
+    return { index: ++this.#count, atMs: this.#world.nowMs, text };
   }
+}
+
+function namesOf({ resources }: Claim): string {
+  return describeNames(resources.map(({ name }) => name));
 }

@@ -8,7 +8,8 @@
 
 import { describeStep } from '../faults/describe-fault.ts';
 import { runGuarded } from '../guards/guards.ts';
-import { type Clock, runOn } from '../guards/run-context.ts';
+import { type Clock, runOn, type Simulation } from '../guards/run-context.ts';
+import { callReal } from '../scenario/outside.ts';
 import { Sim } from '../scenario/sim.ts';
 import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
@@ -38,6 +39,8 @@ export interface OneRun {
   readonly notes: readonly string[];
   /** Descriptions of the scheduled faults. Empty if the run passed. */
   readonly faults: readonly string[];
+  /** What to print if the simulation passes, by topic. */
+  readonly notices: ReadonlyMap<string, string>;
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
@@ -86,11 +89,21 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
     if (hasEnded && runState.failure === null) throw error;
     runState.fail(node === undefined ? 'scenario' : `node ${node}`, error);
   };
-  const halt = await runGuarded(() => runOn(trueTime, play), onViolation, onUncaught);
+  const context = { onUncaught, simulation: simulationOf(runState) };
+  const halt = await runGuarded(() => runOn(trueTime, play), onViolation, context);
   hasEnded = true;
   if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
   runState.end();
   return reportOf(runState, setup);
+}
+
+function simulationOf(runState: RunState): Simulation {
+  const { serviceChecks } = runState;
+  return {
+    real: (what, act) => callReal(runState, act, what),
+    onCreatePeer: (options) => serviceChecks.onCreatePeer(options),
+    takeExitCode: () => serviceChecks.takeExitCode(),
+  };
 }
 
 async function startAndRun(runState: RunState, scenario: Scenario): Promise<void> {
@@ -141,6 +154,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     events: failure === null ? [] : trail.last(eventsMax),
     notes: failure === null ? [] : runState.applicationLog.lines(),
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
+    notices: runState.serviceChecks.notices,
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,

@@ -75,7 +75,7 @@ const shrinkRunsMax = 120;
  * @returns a report, once every seed has passed
  * @throws {SimFailure} for the first seed that fails. A seed fails if the scenario or a program
  * throws, a rejection is unhandled, a check fails, the run hangs, or the code uses a real timer,
- * peer, file or socket
+ * peer or socket
  * @throws {SimGoalsError} if a goal was not reached by any seed
  * @throws `TypeError` for invalid options, including a `replay` token that does not match this
  *   simulation. The token must come from a run with the same protocol version and the same `nodes`,
@@ -124,6 +124,7 @@ export async function runSeeds(
           'your service did not catch an error and call process.exit().',
       );
     }
+    for (const notice of seeds.notices.values()) nodeConsole.warn(notice);
     return report;
   } finally {
     uninstall();
@@ -144,6 +145,8 @@ function parseReplayToken(token: string, { fingerprint }: ResolvedSim): ReplayTo
 
 /** Runs the seeds of one simulation, and sums up their results. */
 class Seeds {
+  /** The first notice on each topic. */
+  readonly notices = new Map<string, string>();
   readonly #sim: ResolvedSim;
   readonly #scenario: Scenario;
   readonly #describeRepeat: DescribeRepeat;
@@ -279,6 +282,9 @@ class Seeds {
   }
 
   #add(run: OneRun): void {
+    for (const [topic, text] of run.notices) {
+      if (!this.notices.has(topic)) this.notices.set(topic, `Seed ${run.seed} passed, but ${text}`);
+    }
     const sums = this.#sums;
     sums.seeds += 1;
     sums.grants += run.grants;

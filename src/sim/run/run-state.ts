@@ -22,6 +22,7 @@ import { EventTrail } from './event-trail.ts';
 import { GoalTracker } from './goal-tracker.ts';
 import { hostOf, instanceOf, meshOf, nameAt, type ResolvedSim } from './resolve-sim.ts';
 import { placeStep } from './scheduled-faults.ts';
+import { ServiceChecks } from './service-checks.ts';
 import { AcquireWaits, Waits } from './waits.ts';
 
 /** Why a run failed. */
@@ -58,6 +59,7 @@ export class RunState {
   readonly grants: { count: number; underFault: number } = { count: 0, underFault: 0 };
   readonly trail: EventTrail;
   readonly applicationLog: ApplicationLog;
+  readonly serviceChecks: ServiceChecks;
   /** The clock of everything outside the simulated machines. It shows true time. */
   readonly outsideClock: Clock;
   /** Listeners that are called when a host's process exits or crashes. */
@@ -86,6 +88,8 @@ export class RunState {
     };
     this.applicationLog = new ApplicationLog(world);
     world.watch(this.applicationLog);
+    this.serviceChecks = new ServiceChecks(world, (source, error) => this.fail(source, error));
+    world.watch(this.serviceChecks);
     this.options = options;
     this.seed = seed;
     this.world = world;
@@ -202,6 +206,7 @@ export class RunState {
       if (this.#registeredFaults.delete(undo)) end();
     };
     this.#registeredFaults.set(undo, link);
+    this.serviceChecks.hasHadFault = true;
     return undo;
   }
 
@@ -232,6 +237,7 @@ export class RunState {
   /** Ends the run by killing every process, so that later calls on its nodes cause no events. */
   end(): void {
     for (const { process } of this.world.hosts.values()) process.die();
+    this.serviceChecks.onEnded(this.grants.count);
   }
 
   get #isFaulty(): boolean {

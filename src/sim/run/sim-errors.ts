@@ -64,7 +64,7 @@ export interface SimFailureDetails {
   readonly at: number;
   /** The underlying error, either thrown by the scenario or reported by a check. */
   readonly cause: unknown;
-  /** Lines from `sim.log()` and injected faults, with the requests around them, in order. */
+  /** Lines from `sim.log()`, faults, lost locks and job errors, with nearby requests and grants. */
   readonly notes?: readonly string[];
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
@@ -101,7 +101,7 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   override readonly name = 'SimFailure';
   /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_FAILURE';
-  /** Lines from `sim.log()` and injected faults, with the requests around them, in order. */
+  /** Lines from `sim.log()`, faults, lost locks and job errors, with nearby requests and grants. */
   readonly notes: readonly string[];
   /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;
@@ -147,12 +147,14 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
 
 function messageOf(details: SimFailureDetails): string {
   const { at, cause, events, faults, notes = [], repeat, seed, source } = details;
+  // Protocol events explain only the failure of a built-in check.
+  const isCheck = !/^(scenario|node .*|hang|real world|twice)$/.test(source);
   const what = isError(cause) ? cause.message : String(cause);
   return [
     `Seed ${seed} failed after ${formatMs(at)} (${source}): ${what}`,
     ...(faults.length > 0 ? ['Faults:', ...indented(faults)] : []),
     ...(notes.length > 0 ? ['Log and requests:', ...indented(notes)] : []),
-    ...(events.length > 0 ? ['Last events:', ...indented(events.slice(-shownMax))] : []),
+    ...(isCheck && events.length > 0 ? ['Last events:', ...indented(events.slice(-shownMax))] : []),
     `To reproduce: ${repeat}`,
   ].join('\n');
 }

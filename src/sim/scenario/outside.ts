@@ -76,13 +76,14 @@ export function callOutside<Result>(
 export function callReal<Result>(
   runState: RunState,
   act: () => Result | Promise<Result>,
+  what = 'sim.real()',
 ): Promise<Result> {
   return new Promise((resolve, reject) => {
     runState.world.kernel.waitFor((done) => {
       if (runState.failure !== null) return done();
       const giveUp = (): void => {
         const message =
-          `sim.real() did not finish within ${realMsMax} ms. Virtual time stands still during ` +
+          `${what} did not finish within ${realMsMax} ms. Virtual time stands still during ` +
           'the call, so it must not wait for a simulated node, or for a row that one has locked';
         runState.fail('real world', new Error(message));
         done();

@@ -128,6 +128,7 @@ export class SimLink {
     if (type !== undefined) {
       wordOf('drop', type, { what: 'the type', of: typesOf(messageTypes) });
     }
+    this.#runState.serviceChecks.hasHadFault = true;
     const drop = new SimDrop(type ?? null);
     // Healing a link removes its tap, which also ends the earlier drop rules.
     if (this.#link.tap !== this.#tap) this.#drops = [];
@@ -141,6 +142,7 @@ export class SimLink {
    * disconnect immediately.
    */
   break(): void {
+    this.#runState.serviceChecks.hasHadFault = true;
     this.#runState.world.network.reset(this.from, this.to, [0, 0]);
   }
 

@@ -2,6 +2,7 @@
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
 import type { Peer } from '../../peer/api/peer.ts';
+import { isCausedByAbort } from '../../peer/locks/caused-by-abort.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
@@ -102,6 +103,10 @@ export class SimNode {
     // Use `map`, because `some` would stop only the first program.
     host.abortPrograms = () => this.#programs.map((program) => program.stop()).includes(true);
     host.onCaught = (error, from) => {
+      if (from === 'work' && !isCausedByAbort(error, [])) {
+        runState.applicationLog.onWorkError(host, error);
+        runState.serviceChecks.onWorkError(host, error);
+      }
       // Only listener errors and failed assertions fail the run. Other errors are normal: a
       // singleton runs again after it throws, and a database rejects the holder of a lost lock.
       if (from !== 'listener' && !isAssertion(error)) return;
@@ -109,7 +114,10 @@ export class SimNode {
       if (this.#programs.some((program) => program.isShutdownError(error))) return;
       runState.fail(`node ${this.id}`, error);
     };
-    host.onExit = (how) => runState.faults.exit(host, how);
+    host.onExit = (how) => {
+      runState.serviceChecks.onExit(host, how);
+      runState.faults.exit(host, how);
+    };
     host.onRemoved = () => {
       this.resume();
       for (const end of this.#restartFns.splice(0)) end();

@@ -12,6 +12,18 @@ import { Stream } from '../world/random.ts';
 import { callOutside } from './outside.ts';
 import { connectTo, listenOn, type SimChannel } from './sim-channel.ts';
 
+/** Options for the `load` function of a {@link SimProcess}. */
+export interface SimLoadOptions {
+  /**
+   * Names of packages that keep state, such as `passport`. Each process gets its own copy of them.
+   * Also list the packages that require them, such as `@nestjs/passport`. The service and these
+   * packages must use CommonJS.
+   *
+   * @default []
+   */
+  readonly copy?: readonly string[] | undefined;
+}
+
 /** Options for the `sleep` function of a {@link SimProcess}. */
 export interface SimSleepOptions {
   /** A signal that cancels the sleep. The promise then rejects with the signal's reason. */
@@ -30,8 +42,7 @@ export interface SimSleepOptions {
  * `createPeer()` returns this process's peer, and `process.exit()` ends only this process.
  *
  * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
- * `pino.destination(file)`. Pino transports do not work in a simulation. If you call
- * `pino.destination()` while the simulation is running, set `sync: true`.
+ * `pino.destination(file)`. Pino transports do not work in a simulation.
  */
 export interface SimProcess {
   /** The id of the node. */
@@ -60,7 +71,10 @@ export interface SimProcess {
    * @param url a file URL, such as `new URL('app.js', import.meta.url)`, or an absolute path
    * @returns the module's exports
    */
-  readonly load: <Exports = Record<string, unknown>>(url: string | URL) => Promise<Exports>;
+  readonly load: <Exports = Record<string, unknown>>(
+    url: string | URL,
+    options?: SimLoadOptions,
+  ) => Promise<Exports>;
   /** Returns the time on the node's monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Returns a seeded random number from 0 (inclusive) to 1 (exclusive). */
@@ -107,7 +121,10 @@ export function createSimProcess(
     signal,
     connect: (node, service) => connectTo(runState, process, { node, service }),
     listen: (service, onChannel) => listenOn(runState, process, { service, onChannel, onError }),
-    load: async <Exports>(url: string | URL) => (await loadOn(runState, process, url)) as Exports,
+    load: async <Exports>(url: string | URL, options?: SimLoadOptions) => {
+      for (const name of packagesOf(options)) process.application.copiedPackages.add(name);
+      return (await loadOn(runState, process, url)) as Exports;
+    },
     now: () => process.monotonic(),
     random: () => randomStream.next() / 0x1_0000_0000,
     request: (act) =>
@@ -122,6 +139,16 @@ export function createSimProcess(
   };
 }
 
+function packagesOf(options: SimLoadOptions = {}): readonly string[] {
+  // `urls.map(load)` passes an index.
+  if (typeof options === 'number') return [];
+  knownOptions('load', options, ['copy']);
+  const { copy = [] } = options;
+  const isName = (name: unknown) => typeof name === 'string' && /^(@[^/]+\/)?\w[^/]*$/.test(name);
+  if (Array.isArray(copy) && copy.every(isName)) return copy;
+  return refuse('load', `the "copy" option must list package names, such as ['passport']`, copy);
+}
+
 function loadOn(runState: RunState, process: Host['process'], url: string | URL): Promise<unknown> {
   const href = typeof url === 'string' && isAbsolute(url) ? pathToFileURL(url).href : String(url);
   if (!href.startsWith('file:')) {
@@ -131,6 +158,7 @@ function loadOn(runState: RunState, process: Host['process'], url: string | URL)
   if (run === undefined)
     throw new Error('Cannot load: call load() in a program, not in sim.real()');
   const { application } = process;
+  runState.serviceChecks.hasLoaded = true;
   return importCopy(new URL(href), { application, kernel: runState.world.kernel, run });
 }
 

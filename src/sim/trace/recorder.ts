@@ -19,6 +19,8 @@ export class TraceRecorder implements WorldListener {
   readonly #open = new Set<TraceFault>();
   #world: World | null = null;
   #faultCount = 0;
+  /** The `requests` of the latest event that has any. */
+  #requests: NonNullable<TraceFault['requests']>[number][] = [];
 
   /** Starts recording. */
   attach(world: World): void {
@@ -90,7 +92,11 @@ export class TraceRecorder implements WorldListener {
     const last = this.#events.at(-1);
     if (last === undefined || last.type === 'violation') return;
     const entry = { at: this.#atMs, host: request.host, what: describeRequest(request) };
-    this.#events.splice(-1, 1, { ...last, requests: [...(last.requests ?? []), entry] });
+    if (last.requests === undefined) {
+      this.#requests = [];
+      this.#events.splice(-1, 1, { ...last, requests: this.#requests });
+    }
+    this.#requests.push(entry);
   }
 
   onViolation(check: string, message: string): void {

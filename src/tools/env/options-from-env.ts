@@ -156,6 +156,8 @@ export function optionsFromEnv(
   } catch (error) {
     // A simulated process gets its mesh from the simulator, so a test need not configure one.
     if (!simulatorHooks()?.isInProcess()) blameVariable(error, env);
+    // The key shows the simulator that the service has not forgotten this option.
+    options.discover ??= undefined;
   }
   if (options.discover === undefined && options.voters === undefined) aloneOptions.add(options);
   warnOfMissingUnits(env);

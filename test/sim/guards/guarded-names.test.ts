@@ -90,7 +90,6 @@ const calls: readonly (readonly [label: string, call: () => unknown])[] = [
   ['childProcess.fork', () => fork('no-such.js', { silent: true })],
   ['childProcess.execFileSync', () => childProcess.execFileSync(process.execPath, ['--version'])],
   ['fs.readFile', () => readFile('package.json', () => {})],
-  ['fs.createReadStream', () => fs.createReadStream('package.json').destroy()],
   ['fs.promises.readFile', () => fsPromises.readFile('package.json')],
   ['fs.promises.readFile', () => fs.promises.readFile('package.json')],
   ['zlib.gzip', () => gzip('a', () => {})],

@@ -2,21 +2,27 @@
 
 import { expect, test } from 'vitest';
 import { firstLock } from '../../support/first-lock.ts';
+import { save } from '../../system/recipes/frameworks.ts';
 import { Recipes } from '../../system/recipes/recipes.ts';
 
 /** Loads the first file on three nodes. @returns the output, and then the grants or the error */
-async function simulate(files) {
+async function simulate(files, options = {}) {
   let output = '';
   await Recipes.use([], async (recipes) => {
-    for (const [name, source] of Object.entries(files)) recipes.write(name, source);
+    for (const [name, source] of Object.entries(files)) save(recipes, name, source);
+    // A remaining `load` hook would give this file a `require` without a cache, on Node 22.19.
+    recipes.write('later.cjs', 'delete require.cache[__filename];');
     recipes.write(
       'main.mjs',
       `import { runSim } from 'lockmesh/sim';
       const url = new URL('${Object.keys(files)[0]}', import.meta.url);
       await runSim({ twice: true }, async (sim) => {
-        for (const node of sim.nodes) node.run(({ load }) => load(url).then(() => load(url)));
+        const options = ${JSON.stringify(options)};
+        for (const node of sim.nodes)
+          node.run(({ load }) => load(url, options).then(() => load(url)));
         await sim.sleep(9000);
-      }).then((it) => console.log(it.grants, 'grants'), (error) => console.log(error.message));`,
+      }).then((it) => console.log(it.grants, 'grants'), (error) => console.log(error.message));
+      await import('./later.cjs');`,
     );
     const { stderr, stdout } = await recipes.run(process.execPath, 'main.mjs');
     output = stderr + stdout;
@@ -36,7 +42,9 @@ test('each process has its own CommonJS modules, even if it requires them late',
         require('node:assert').equal(require('./peer.cjs'), early);
         await (await early).withLock('x', () => sleep(1000));
       });`,
-    'peer.cjs': "require('./app.cjs'); module.exports = require('lockmesh').createPeer();",
+    'peer.cjs':
+      "require('./app.cjs'); module.exports = " +
+      "require('lockmesh').createPeer({ discover: '~/a' });",
   };
   expect(await simulate(files)).toBe('3 grants\n');
 });
@@ -54,7 +62,31 @@ test.each([
 test('a dynamic import works or fails the run, depending on the Node version', async () => {
   const output = await simulate({
     'app.mjs': "setTimeout(() => import('./late.mjs'), 100);",
-    'late.mjs': "import { createPeer } from 'lockmesh'; (await createPeer()).withLock('x', Date);",
+    'late.mjs':
+      "import { createPeer } from 'lockmesh'; " +
+      "(await createPeer({ discover: '~/a' })).withLock('x', Date);",
   });
   expect(output).toMatch(/^3 grants|use a static import/);
+});
+
+test("a package that requires a service's file gets the copy of the calling process", async () => {
+  const output = await simulate({
+    'app.cjs': "console.log(require('scan')(__dirname + '/user.cjs') === require('./user.cjs'));",
+    'user.cjs': 'module.exports = {};',
+    'node_modules/scan/index.js': 'module.exports = (file) => require(file);',
+  });
+  expect(output).toMatch(/^Seed 1 passed, but .* never acquired a lock.*\n(true\n){6}0 grants/);
+});
+
+test.each([
+  ['app.cjs', [], /1\n2\n3\n/],
+  ['app.cjs', ['@a/count'], /(1\n){6}/],
+  ['app.cjs', '@a/count', /must list package names/],
+  ['app.mjs', ['@a/count'], /requires a CommonJS service/],
+])('%s with copy: %j prints %s', async (name, copy, expected) => {
+  const files = {
+    [name]: "console.log(String(++require('@a/count').value));",
+    'node_modules/@a/count/index.js': 'exports.value = 0;',
+  };
+  expect(await simulate(files, { copy })).toMatch(expected);
 });

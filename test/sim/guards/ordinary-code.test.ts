@@ -137,7 +137,7 @@ describe('a run fails', () => {
     ['saved before the run', () => saved.setImmediate(() => {})],
     ['saved before the run', (sim) => sim.request(() => saved.sleep(1))],
     ['sim.real()', () => saved.readFile('package.json')],
-    ['sim.real()', () => zlib.createGzip()],
+    ['sim.real()', () => zlib.createGzip().end('text')],
     ['mock the client', () => new Socket().write('PING')],
     ['a bug', (sim) => sim.request(() => expect.fail('a bug')).catch(() => {})],
     ['a bug', () => setTimeout(bug, 5)],
@@ -183,7 +183,7 @@ test('a shared mock makes requests of the calling process, and can do real work'
 });
 
 describe('a simulated process', () => {
-  test.each([() => process.exit(1), () => process.kill(process.pid, 'SIGKILL')])(
+  test.each([() => process.exit(), () => process.kill(process.pid, 'SIGKILL')])(
     'ends alone with call %#, and can be restarted',
     async (end) => {
       const steps = [];

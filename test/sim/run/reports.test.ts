@@ -16,12 +16,12 @@ async function lateWrite(sim) {
   throw new Error('a price was overwritten');
 }
 
-test('an early log line is shown with its request and fault, before other events', async () => {
+test('an early log line is shown with its request and fault, but no protocol events', async () => {
   const { message } = await errorOf(runSim({}, lateWrite));
   expect(message).toMatch(
     /fault ended: .*\n.*a: UPDATE prices \(made 3 s earlier\)\n.*log: late write\n {2}…\n/,
   );
-  expect(message).toMatch(/a: SELECT 1\nLast events:/);
+  expect(message).toMatch(/a: SELECT 1\nTo reproduce:/);
 });
 
 test('the picture of a saved trace shows requests, and opens at the last fault', async () => {
@@ -56,11 +56,28 @@ test('a replay that passes prints a notice, and resolves', async () => {
   expect(warn.mock.calls).toEqual([[expect.stringContaining('release has changed')]]);
 });
 
-test.each([0, 1])('an exit with code %d prints as many notices', async (code) => {
+test.each([0, 1])('after a fault, exit code %d prints as many notices', async (code) => {
   const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
   await runSim({}, async (sim) => {
+    sim.node('b').pause(10);
     void sim.node('a').run(() => process.exit(code));
     await sim.sleep(1);
   });
   expect(warn).toHaveBeenCalledTimes(code);
+});
+
+test('a report shows who acquired and lost a lock, and the error of a job', async () => {
+  const { message } = await errorOf(
+    runSim({}, async (sim) => {
+      const [a, b] = sim.nodes;
+      b.peer.schedule('bill', 5_000, () => Promise.reject(new Error('no such table')));
+      await a.peer.acquire('invoice');
+      a.pause(20_000);
+      await b.peer.acquire('invoice');
+      await sim.sleep(20_000);
+      throw new Error('no work was done');
+    }),
+  );
+  expect(message).toMatch(/a acquired "invoice".*b acquired "invoice".*a lost "invoice" \(lease/s);
+  expect(message).toContain('b: a job or worker threw: no such table');
 });

@@ -1,0 +1,97 @@
+/** Keeps virtual time still while Node's thread pool works for simulated code. */
+
+import asyncHooks, { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
+import { isCallable } from './patch.ts';
+import { type Clock, currentRun, enterRun, runIn } from './run-context.ts';
+import type { StandIn } from './stand-in.ts';
+import { VirtualTimer } from './virtual-timers.ts';
+
+/** A task takes some virtual time, so that a loop that polls a file lets that time advance. */
+const taskMs = 0.01;
+
+/** Watchers and iterators have no single result, and generated keys would be really random. */
+const fileCall = /^fs\.(?!.*(watch|promises\.glob|openAsBlob|opendir))/;
+const computation = /^(zlib\.|crypto\.(subtle\.(?!generate)|argon2|checkPrime|hkdf|pbkdf2|scrypt))/;
+
+const handleMethods =
+  'appendFile chmod chown close datasync read readFile readv stat sync truncate utimes write ' +
+  'writeFile writev';
+
+/** Returns the simulated version of the function with this guard label, if it uses the pool. */
+export function poolStandIn(label: string): StandIn | undefined {
+  const standIn = inPool(label);
+  if (label === 'fs.promises.open')
+    return async (call, ...args) => withPoolMethods(Object(await standIn(call, ...args)));
+  // Without a callback, these two are synchronous.
+  if (label === 'crypto.sign' || label === 'crypto.verify')
+    return (call, ...args) =>
+      isCallable(args.at(-1)) ? standIn(call, ...args) : call.real(...args);
+  return fileCall.test(label) || computation.test(label) ? standIn : undefined;
+}
+
+function inPool(label: string): StandIn {
+  return ({ clock, real }, ...args: unknown[]) => {
+    const callback = args.at(-1);
+    if (!isCallable(callback)) return runTask(clock, label, () => real(...args));
+    const start = (): Promise<unknown[]> => {
+      let finish = (_results: unknown[]): void => {};
+      const finished = new Promise<unknown[]>((resolve) => {
+        finish = resolve;
+      });
+      real(...args.slice(0, -1), (...results: unknown[]) => finish(results));
+      return finished;
+    };
+    void runTask(clock, label, start)
+      .catch((error) => [error])
+      .then((results) => Reflect.apply(callback, undefined, results));
+    return undefined;
+  };
+}
+
+/** Settles in a task of the caller, so that a pause delays the result and a crash drops it. */
+function runTask<T>(clock: Clock, label: string, start: () => T | Promise<T>): Promise<T> {
+  const settle = () => Promise.allSettled([start()]);
+  // A computation reads its input at once, as in Node. File calls take turns, to keep their order.
+  const started = fileCall.test(label) ? undefined : runIn(undefined, settle);
+  const finished = currentRun()?.simulation?.real(label, () => started ?? settle());
+  return new Promise((resolve, reject) => {
+    finished?.then(([result]) => {
+      new VirtualTimer(clock, taskMs, () => {
+        return result.status === 'fulfilled' ? resolve(result.value) : reject(result.reason);
+      });
+    }, reject);
+  });
+}
+
+function withPoolMethods(handle: Record<string, (...args: unknown[]) => unknown>): object {
+  for (const name of handleMethods.split(' ')) {
+    const real = handle[name]?.bind(handle);
+    handle[name] = (...args) => {
+      const clock = currentRun()?.clock;
+      const start = () => real?.(...args);
+      return clock ? runTask(clock, `fs.FileHandle#${name}`, start) : start();
+    };
+  }
+  return handle;
+}
+
+const nodeResourceTypes: object = Reflect.get(asyncHooks, 'asyncWrapProviders') ?? {};
+
+/** Waits for the task of a native addon, such as bcrypt. An addon names its own resource type. */
+export function awaitIfAddon(id: number, type: string, resource: object): void {
+  if (type in nodeResourceTypes || resource instanceof AsyncResource) return;
+  const run = currentRun();
+  if (run?.simulation === undefined) return;
+  const finished = new Promise<void>((resolve) => {
+    const end = (ended: number): void => {
+      if (ended !== id) return;
+      hook.disable();
+      resolve();
+    };
+    // Since Node 24, an addon's callback has no async context.
+    const before = (begun: number) => begun === id && enterRun(run);
+    const callbacks = { before, after: end, destroy: end, trackPromises: false };
+    const hook = createHook(callbacks as HookCallbacks).enable();
+  });
+  void run.simulation.real(`The native addon task "${type}"`, () => finished);
+}

@@ -1,0 +1,52 @@
+/** Work in Node's thread pool finishes within virtual time. */
+
+import crypto from 'node:crypto';
+import fs from 'node:fs';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import zlib from 'node:zlib';
+import bcrypt from 'bcrypt';
+import { expect, test } from 'vitest';
+import { runSim } from '../../../src/sim/index.ts';
+
+const { privateKey } = crypto.generateKeyPairSync('ed25519');
+const data = Buffer.from('data');
+
+async function readHandle() {
+  const file = await fs.promises.open('LICENSE');
+  return file.readFile('utf8').finally(() => file.close());
+}
+
+test.each([
+  ['a callback', () => promisify(fs.readFile)('LICENSE', 'utf8')],
+  ['an error', () => fs.promises.readFile('missing').catch(({ code }) => code)],
+  ['a file stream', () => text(fs.createReadStream('LICENSE'))],
+  ['a file handle', readHandle],
+  ['scrypt', () => promisify(crypto.scrypt)('a', 'b', 8)],
+  ['Web Crypto', () => crypto.subtle.digest('SHA-256', data)],
+  ['a signature', () => promisify(crypto.sign)(null, data, privateKey)],
+  ['a synchronous signature', () => crypto.sign(null, data, privateKey)],
+  ['gzip', () => promisify(zlib.gzip)(data)],
+  ['a synchronous zlib object', () => new zlib.Gzip()._processChunk(data, zlib.constants.Z_FINISH)],
+  ['a native addon', async () => bcrypt.compare('a', await bcrypt.hash('a', 8))],
+])('%s gives the real result within a virtual millisecond', async (_what, work) => {
+  const expected = await work();
+  await runSim({ twice: true }, async (sim) => {
+    const results = [];
+    for (const node of sim.nodes) void node.run(async () => results.push(await work()));
+    await sim.sleep(1);
+    expect(results).toEqual([expected, expected, expected]);
+  });
+});
+
+test('a pause delays a result, and a crash drops it', () =>
+  runSim({}, async (sim) => {
+    const finished = [];
+    await Promise.all(
+      sim.nodes.map((node) => node.run(({ id }) => fs.stat('LICENSE', () => finished.push(id)))),
+    );
+    sim.node('a').pause(100);
+    sim.node('b').crash();
+    await sim.sleep(200);
+    expect(finished).toEqual(['c', 'a']);
+  }));

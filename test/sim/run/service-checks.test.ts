@@ -1,0 +1,51 @@
+/** A service with a mistake that the simulation would hide does not pass silently. */
+
+import nodeConsole from 'node:console';
+import { expect, test, vi } from 'vitest';
+import { createPeer } from '../../../src/peer/index.ts';
+import { runSim } from '../../../src/sim/index.ts';
+import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+
+/** @returns the notices */
+async function simulate(program) {
+  const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+  await runSim({ seeds: 2 }, async (sim) => {
+    for (const node of sim.nodes) void node.run(program);
+    await sim.sleep(3_000);
+  });
+  return warn.mock.calls.flat();
+}
+
+test.each([
+  ['standalone', () => createPeer({ mesh: 'billing' })],
+  ['leese', () => createPeer({ discover: '~/.locks', leese: 1 })],
+  ['waiterMax', () => createPeer({ discover: '~/.locks', limits: { waiterMax: 1 } })],
+  ['nextInvoice', ({ peer }) => peer.schedule('bill', 1_000, () => peer.nextInvoice())],
+  ['poll', ({ peer }) => peer.singleton('inbox', () => peer.poll(), { per: 'always' })],
+  [
+    'non-zero',
+    ({ peer, sleep }) => {
+      return peer.withLock('x', () => sleep(900), { maxHold: 500 }).catch(() => process.exit(1));
+    },
+  ],
+])('one notice mentions "%s"', async (text, program) => {
+  expect(await simulate(program)).toEqual([expect.stringContaining(text)]);
+});
+
+test.each([
+  () => createPeer({ discover: process.env.NO_SUCH_VARIABLE }),
+  () => createPeer({ ...optionsFromEnv({ mesh: 'billing' }, {}) }),
+])('correct options %# cause no notice', async (program) => {
+  expect(await simulate(program)).toEqual([]);
+});
+
+test.each([
+  ['the mesh names "a" and "b"', ({ id }) => createPeer({ discover: '~/.locks', mesh: id })],
+  ['exits with code 3 before any fault', () => process.exit(3)],
+  ['exits with code 4 before any fault', () => Object.assign(process, { exitCode: 4 }).exit()],
+  ['set process.exitCode to 5', () => void Object.assign(process, { exitCode: 5 })],
+])('a run fails with: %s', async (text, program) => {
+  const { exitCode } = process;
+  await expect(simulate(program)).rejects.toThrow(text);
+  expect(process.exitCode).toBe(exitCode);
+});
