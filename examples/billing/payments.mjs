@@ -4,8 +4,8 @@ import { db } from './db.mjs';
 import { peer } from './peer.mjs';
 
 /** Moves money between two accounts. Returns the payment's ID, or `null` if funds are short. */
-export async function pay({ payer, payee, amount }) {
-  const payment = { id: uuid(), payer, payee, amount };
+export async function pay({ payer, payee, amount, memo }) {
+  const payment = { id: uuid(), payer, payee, amount, memo };
   async function transfer({ token }) {
     await raiseFence(payer, token);
     if ((await balanceOf(payer)) < amount) return null;
@@ -26,9 +26,9 @@ async function balanceOf(account) {
   return Number((await query.executeTakeFirstOrThrow()).balance);
 }
 
-async function commit({ id, payer, payee, amount }, token) {
+async function commit({ id, payer, payee, amount, memo }, token) {
   const { rows } = await sql`
-    insert into payments select ${id}, id, ${payee}, ${amount} from accounts
+    insert into payments select ${id}, id, ${payee}, ${amount}, ${memo} from accounts
     where id = ${payer} and fence = ${token} for update returning id`.execute(db);
   if (rows.length === 0) throw Object.assign(new Error('The lock was lost'), { statusCode: 503 });
 }

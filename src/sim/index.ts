@@ -8,7 +8,8 @@
 // run/        runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
 // scenario/   the API for scenarios: Sim and its nodes, links and programs
 // world/      simulated time, machines, disks and network
-// guards/     simulates Date, and rejects real timers and sockets during a run
+// guards/     replaces Node's clocks, timers, sockets and other APIs during a run
+// postgres/   relays simulated connections to a real PostgreSQL server
 // faults/     generates and applies faults
 // model/      a model of each peer, built from its inputs and outputs
 // checks/     one checker per guarantee, driven by the model's events
@@ -28,6 +29,7 @@ export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './faul
 export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './faults/swarm.ts';
 export { RealWorldError } from './guards/real-world-error.ts';
 export * from './history/index.ts';
+export type { SimPostgresClient } from './postgres/relay.ts';
 export type { Scenario } from './run/run-once.ts';
 export { runSim, type SimReport } from './run/run-sim.ts';
 export * from './run/sim-errors.ts';

@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import ts from 'typescript';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { startPostgres } from '../support/postgres.ts';
 import { exists, filesIn, root, textOf } from '../support/sources.ts';
 import { inFolder, runCode, runInMesh } from './example-runs.ts';
 import { snippetNames } from './snippet-names.ts';
@@ -114,7 +115,10 @@ test('the vitest example passes, and fails without its fencing check', async () 
 });
 
 test('the test of an unchanged service passes in the billing example', async () => {
-  const { code } = inLanguage('js').find((it) => it.code.includes('mockGateway'));
+  const { code } = inLanguage('js').find((it) => it.code.includes('sim.postgres'));
+  const server = await startPostgres();
+  onTestFinished(server.stop);
+  vi.stubEnv('TEST_DATABASE_URL', server.url);
   const example = pathToFileURL(join(root, 'examples/billing/test/'));
   const placed = code.replace(/'(?=\.\.?\/)/g, `'${example}`).replace('seeds: 10', 'seeds: 1');
   const config = join(root, 'examples/simulate-vitest/vitest.config.ts');

@@ -1,64 +1,78 @@
 // Three instances take payments around 03:00, while the nightly job and the worker run.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { swarm } from 'lockmesh/sim';
-import { mockDatabase, mockGateway } from './mocks.mjs';
+import pg from 'pg';
+import { mockGateway } from './mocks.mjs';
 
 export const options = {
   seeds: 10,
   twice: true,
   peer: { lease: 1_000 },
   startTime: new Date('2026-01-01T02:59:55Z'),
-  faults: swarm({ for: 20_000, requests: true }),
+  faults: swarm({ for: 20_000, requests: true, resets: true }),
 };
 
-const accounts = ['a1', 'a2', 'a3', 'a4', 'a5', 'a6'];
+const url = process.env.TEST_DATABASE_URL;
+assert(url, 'Set TEST_DATABASE_URL to a throwaway database. This test deletes all of its tables');
+process.env.DATABASE_URL = url;
+export const db = new pg.Client(process.env.DATABASE_URL);
+await db.connect();
+
+const accounts = 6;
+
+// The trigger also catches an overdraft that a later payment covers.
+const setUp = `
+  drop schema public cascade;
+  create schema public;
+  ${readFileSync(new URL('../schema.sql', import.meta.url))}
+  insert into accounts select 'a' || generate_series(1, ${accounts}), 100;
+  create table overdrafts (like balances);
+  create function audit() returns trigger language plpgsql as
+    'begin insert into overdrafts select * from balances where balance < 0; return null; end';
+  create trigger audit after insert on payments execute function audit();`;
 
 export async function scenario(sim) {
-  const accepted = [];
-  const overdrafts = [];
-  const collectors = new Set();
+  const query = async (sql, ...values) => (await sim.real(() => db.query(sql, values))).rows;
+  const count = async (sql, ...values) => (await query(sql, ...values)).length;
+  await query(setUp);
+  sim.postgres(db);
   const charges = mockGateway(sim);
-  const query = mockDatabase(sim, (sql, pool) => {
-    if (sql.includes('from "invoices"')) collectors.add(pool);
-    if (!sql.includes('into payments')) return;
-    for (const { id, balance } of query('select * from balances where balance < 0')) {
-      sim.log(`the balance of ${id} is ${balance}`);
-      overdrafts.push(id);
-    }
-  });
-  for (const id of accounts) query('insert into accounts (id, deposit) values ($1, 100)', [id]);
-
+  const accepted = [];
   for (const node of sim.nodes) {
-    void node.run(async ({ load, signal, sleep }) => {
-      const { app } = await load(new URL('../app.mjs', import.meta.url));
-      while (sim.now < 20_000 && !signal.aborted) {
-        const [payer, payee] = sim.random.shuffled(['a1', 'a2']);
-        const body = { payer, payee, amount: 100 };
-        const response = await app.inject({ method: 'POST', url: '/payments', body });
-        assert.notEqual(response.statusCode, 500, response.body);
-        if (response.statusCode === 201) accepted.push(response.json().id);
-        await sleep(500 - (Date.now() % 500)); // in step, so that requests compete
-      }
-    });
+    void node.run(({ load }) => load(new URL('../server.mjs', import.meta.url)));
+    void sendPayments(sim, node, accepted);
   }
 
   await sim.sleep(20_000);
   sim.heal();
-  const paid = () => query("select distinct account from invoices where state = 'paid'").length;
-  while (paid() < accounts.length) await sim.sleep(1_000);
+  const paid = "select distinct account from invoices where state = 'paid'";
+  while ((await count(paid)) < accounts) await sim.sleep(1_000);
   await sim.sleep(5_000);
-  collectors.clear();
+  const [{ now }] = await query('select now()::text');
   await sim.sleep(2_000);
 
-  const stored = new Set(query('select id from payments').map(({ id }) => id));
-  assert.equal(overdrafts.length, 0, 'An account was overdrawn');
-  assert(
-    accepted.every((id) => stored.has(id)),
-    'An accepted payment is missing',
-  );
-  assert.equal(query('select id from invoices').length, accounts.length, 'A fee was billed twice');
-  assert.equal(charges.size, accounts.length, 'An invoice was charged twice');
-  assert.equal(collectors.size, 1, 'Exactly one worker must be running');
+  const repeated = 'select from payments group by memo having count(*) > 1';
+  const stored = 'select from payments where id = any($1)';
+  const workers = 'select from pg_stat_activity where query_start > $1 and query like $2';
+  assert.equal(await count(repeated), 0, 'A payment was made twice');
+  assert.equal(await count('table overdrafts'), 0, 'An account was overdrawn');
+  assert.equal(await count(stored, accepted), accepted.length, 'An accepted payment is missing');
+  assert.equal(await count('table invoices'), accounts, 'A fee was billed twice');
+  assert.equal(charges.size, accounts, 'An invoice was charged twice');
+  assert.equal(await count(workers, now, '%"invoices"%'), 1, 'Exactly one worker must be running');
   sim.sometimes('many payments are accepted', accepted.length > 20);
+}
+
+async function sendPayments(sim, { id }, accepted) {
+  while (sim.now < 20_000) {
+    await sim.sleep(500 - (Date.now() % 500)); // in step, so that requests compete
+    const [payer, payee] = sim.random.shuffled(['a1', 'a2']);
+    const body = JSON.stringify({ payer, payee, amount: 100, memo: `${id} at ${sim.now}` });
+    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    const response = await fetch(`http://${id}:3000/payments`, init).catch(() => null);
+    if (response?.status === 201) accepted.push((await response.json()).id);
+    if (response?.status === 500) assert.match(await response.text(), /ECONNRESET/);
+  }
 }

@@ -102,7 +102,10 @@ type Fields = Readonly<Record<string, Reader<unknown>>>;
 
 /** For each member of a union, a reader for each of its fields. */
 type Tables<Union extends Record<Tag, string>, Tag extends string> = {
-  readonly [Member in Union as Member[Tag]]: Record<Exclude<keyof Member, Tag>, Reader<unknown>>;
+  readonly [Member in Union as Member[Tag]]: Record<
+    Exclude<keyof Member, Tag | 'isRequest'>,
+    Reader<unknown>
+  >;
 };
 
 const ms = whole(0, timeMaxMs);

@@ -46,6 +46,7 @@ export function describeFault(fault: Fault, name: Name): string {
     case 'drift':
       return `${name(fault.host)}'s monotonic clock drifts by ${fault.ppm} ppm`;
     case 'storm':
+      if (fault.isRequest) return `the connection of ${name(fault.host)}'s latest request is reset`;
       return `all of ${name(fault.host)}'s connections are reset`;
     case 'disk':
       return fault.fails

@@ -83,7 +83,12 @@ export type Fault =
       readonly told: 'a' | 'b' | 'none';
     }
   /** All connections of a host break, and both sides notice. */
-  | { readonly do: 'storm'; readonly host: number }
+  | {
+      readonly do: 'storm';
+      readonly host: number;
+      /** @internal Breaks only the connection of the host's latest request to the outside. */
+      readonly isRequest?: true;
+    }
   /** Connection attempts between two hosts are refused. */
   | { readonly do: 'refuse'; readonly a: number; readonly b: number; readonly forMs: number }
   /** Latency in one direction is multiplied by `factor`. */

@@ -66,6 +66,10 @@ export class NetworkFaults {
     const { network } = this.#setup.world;
     if (fault.do === 'storm') {
       const { name } = this.#setup.host(fault.host);
+      if (fault.isRequest) {
+        network.lastRequests.get(name)?.reset();
+        return null;
+      }
       for (const other of this.#setup.world.hosts.keys()) {
         if (other !== name) network.reset(name, other, [0, 0]);
       }

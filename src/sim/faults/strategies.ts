@@ -51,6 +51,17 @@ export const aroundRequests: Strategy = (sampler) => {
   });
 };
 
+/** Resets a request's connection. Most requests have already left, and lose only the response. */
+export const requestResets: Strategy = (sampler) => {
+  const { random } = sampler;
+  return Array.from({ length: random.between(8, 16) }, (): FaultStep => {
+    const host = sampler.host();
+    const nth = random.between(1, random.pick([10, 30, 100, 300]));
+    const point = random.chance(0.75) ? 'request sent' : 'request made';
+    return { when: { point, host, nth }, act: { do: 'storm', host, isRequest: true } };
+  });
+};
+
 /** Draws a trigger: either a random time, or one of the host's grants. */
 function drawTrigger(sampler: FaultSampler, host: number): When {
   const { random } = sampler;

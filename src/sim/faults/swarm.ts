@@ -12,6 +12,7 @@ import {
   aroundRequests,
   partitions,
   priorities,
+  requestResets,
   type Strategy,
   slowLinks,
   stalls,
@@ -47,13 +48,22 @@ export interface SwarmOptions {
    */
   readonly guests?: boolean | undefined;
   /**
-   * Whether to also pause or crash processes just before and after their `request()` calls. This
-   * finds writes that check the lock first, but are not fenced. These faults target each node's
-   * first few hundred requests, and need `pause` or `crash` in `kinds`.
+   * Whether to also pause or crash processes just before and after their requests, which are
+   * `request()` calls and writes to a server outside the nodes. This finds writes that check the
+   * lock first, but are not fenced. These faults target each node's first few hundred requests, and
+   * need `pause` or `crash` in `kinds`.
    *
    * @default false
    */
   readonly requests?: boolean | undefined;
+  /**
+   * Whether to also make some requests to the outside fail with `ECONNRESET`, whatever `kinds`
+   * allows. The server has usually applied such a request, so this finds unsafe retries, as after a
+   * lost `COMMIT` response.
+   *
+   * @default false
+   */
+  readonly resets?: boolean | undefined;
   /**
    * The kinds of faults to allow. Each run uses a random subset of these kinds. At least one fault
    * is scheduled per run, unless none of the kinds can be applied to your nodes.
@@ -81,6 +91,8 @@ export interface Swarm {
   readonly guests?: true;
   /** Whether faults also target requests. See `requests` in {@link SwarmOptions}. */
   readonly requests?: true;
+  /** Whether requests can fail. See `resets` in {@link SwarmOptions}. */
+  readonly resets?: true;
 }
 
 // This is a `Record` so that a missing kind causes a compile error.
@@ -126,12 +138,13 @@ const swarms = new WeakSet<object>();
  */
 export function swarm(options: SwarmOptions = {}): Swarm {
   const act = 'generate faults';
-  knownOptions(act, options, ['for', 'guests', 'kinds', 'requests']);
+  knownOptions(act, options, ['for', 'guests', 'kinds', 'requests', 'resets']);
   const names: readonly string[] = Object.keys(allKinds);
   const all = names.filter((name): name is SimFaultKind => name in allKinds);
-  const { guests = false, kinds = all, requests = false } = options;
+  const { guests = false, kinds = all, requests = false, resets = false } = options;
   booleanOf(act, guests, 'guests');
   booleanOf(act, requests, 'requests');
+  booleanOf(act, resets, 'resets');
   if (!Array.isArray(kinds)) refuse(act, 'the "kinds" option must be a list', kinds);
   for (const kind of kinds) {
     if (all.includes(kind)) continue;
@@ -145,6 +158,7 @@ export function swarm(options: SwarmOptions = {}): Swarm {
     forMs,
     ...(guests && { guests }),
     ...(requests && { requests }),
+    ...(resets && { resets }),
   });
   swarms.add(made);
   return made;
@@ -184,14 +198,14 @@ interface DesiredFaults extends Omit<Swarm, 'kinds'> {
 
 /** Draws the fault steps for a seed and a mesh. */
 export function drawFaultSteps(
-  { forMs, guests, kinds, requests, strategy }: DesiredFaults,
+  { forMs, guests, kinds, requests, resets, strategy }: DesiredFaults,
   seed: number,
   mesh: PlanMesh,
 ): readonly FaultStep[] {
   const allowed = new Set(guests ? [...kinds, ...guestKinds] : kinds);
   const draw = (place: Strategy, stream: string, menu: Menu): readonly FaultStep[] => {
     const sampler = new FaultSampler({ mesh, healAtMs: forMs, random: Stream.of(seed, stream) });
-    return place(sampler, menu).filter(({ act }) => allowed.has(act.do));
+    return place(sampler, menu).filter(({ act }) => place === requestResets || allowed.has(act.do));
   };
   const menu = Menu.drawn(Stream.of(seed, 'swarm/menu'), allowed);
   let faults = draw(
@@ -204,6 +218,7 @@ export function drawFaultSteps(
     faults = draw(uniform, `swarm/rest/${tries}`, Menu.of(allowed));
   }
   if (requests) faults = [...faults, ...draw(aroundRequests, 'swarm/requests', menu)];
+  if (resets) faults = [...faults, ...draw(requestResets, 'swarm/resets', menu)];
   // Peers refuse a duplicate id only while they are linked to the process that already uses that id
   // (section 1).
   const allowsDuplicate =

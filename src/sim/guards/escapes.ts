@@ -11,6 +11,7 @@ import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simul
 import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
+import { awaitIfImport } from './hooks-thread.ts';
 import { guardWith, type Patch, patch, patchOwn } from './patch.ts';
 import { awaitIfAddon } from './pool-work.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
@@ -25,11 +26,6 @@ const savedTimer: RefusedCall = {
   instead:
     'import the module that saves it only through the load() function passed to your program, ' +
     'or look the function up at each call',
-};
-
-const dynamicImport: RefusedCall = {
-  label: 'import()',
-  instead: 'use a static import, or the load() function passed to your program',
 };
 
 /** The frames between a timer's creation and the code that asked for it. */
@@ -70,12 +66,15 @@ export function requireOwnPeer(owner: Application): void {
   reportEscape({ label: "a different process's peer", instead });
 }
 
+export const virtualSockets: WeakSet<Socket> = new WeakSet();
+
 /** Guards writes to a connection from before the run. Standard streams have an `fd`. */
 export function patchSocketWrites(): Patch {
   const guard = guardWith(Socket.prototype.write, {
     apply: (target, socket, args) => {
-      if (isInService() && socket.fd === undefined) {
-        throw reportEscape({ label: 'net.Socket#write', instead: mockAdvice });
+      if (isInService() && socket.fd === undefined && !virtualSockets.has(socket)) {
+        const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
+        throw reportEscape({ label: 'net.Socket#write', instead });
       }
       return Reflect.apply(target, socket, args);
     },
@@ -120,7 +119,8 @@ const hooks: SimulatorHooks = {
 
 /** A mock of `fetch` has called the real one. */
 function onFetch(): void {
-  if (currentRun()) reportEscape({ label: 'fetch', instead: mockAdvice });
+  const instead = `look the global fetch up at each call, or ${mockAdvice}`;
+  if (currentRun()) reportEscape({ label: 'fetch', instead });
 }
 
 function onResource(id: number, type: string, ...[, resource]: [number, object]): void {
@@ -143,7 +143,7 @@ function onResource(id: number, type: string, ...[, resource]: [number, object])
     const isSynchronous = /\b\w+Sync\b.*\(node:internal\/crypto/.test(stack);
     if (!isSynchronous)
       reportEscape({ label: 'a function that uses the thread pool', instead: realWorkAdvice });
-  } else if (stack.includes('node:internal/modules/esm/hooks')) reportEscape(dynamicImport);
+  } else awaitIfImport(stack);
 }
 
 /** Fails the current run, even if the caller swallows the returned error. */

@@ -11,11 +11,10 @@ import dns from 'node:dns';
 import dnsPromises from 'node:dns/promises';
 import fs from 'node:fs';
 import fsPromises from 'node:fs/promises';
-import http from 'node:http';
-import https from 'node:https';
 import net from 'node:net';
 import timers from 'node:timers';
 import timersPromises from 'node:timers/promises';
+import tls from 'node:tls';
 import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { RefusedCall } from './real-world-error.ts';
@@ -93,24 +92,16 @@ function randomness(): readonly GuardedName[] {
 
 function network(): readonly GuardedName[] {
   const instead = mockAdvice;
-  const serverAdvice =
-    'start your service without listening, and call its handlers or Fastify inject()';
   const queries = (module: object) => functionsOf(module, /^(lookup|resolve|reverse)/);
   return [
     ...named(globalThis, { prefix: '', instead }, ['fetch']),
     ...named(globalThis, { prefix: 'new ', instead }, ['WebSocket', 'EventSource']),
-    ...named(net, { prefix: 'net.', instead }, ['connect', 'createConnection', 'createServer']),
     // Node's connections and servers use one of these two methods, whatever their protocol.
     ...named(net.Socket.prototype, { prefix: 'net.Socket#', instead }, ['connect']),
-    ...named(net.Server.prototype, { prefix: 'net.Server#', instead: serverAdvice }, ['listen']),
-    ...named(http, { prefix: 'http.', instead }, ['request', 'get']),
-    ...named(https, { prefix: 'https.', instead }, ['request', 'get']),
+    ...named(net.Server.prototype, { prefix: 'net.Server#', instead }, ['listen']),
+    ...named(tls, { prefix: 'tls.', instead }, ['connect']),
     ...named(dgram, { prefix: 'dgram.', instead }, ['createSocket']),
-    ...named(
-      dns,
-      { prefix: 'dns.', instead: `${instead}. If this is a server, ${serverAdvice}` },
-      queries(dns),
-    ),
+    ...named(dns, { prefix: 'dns.', instead }, queries(dns)),
     ...named(dnsPromises, { prefix: 'dns.promises.', instead }, queries(dnsPromises)),
   ];
 }

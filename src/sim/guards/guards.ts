@@ -1,7 +1,7 @@
 /**
  * Keeps simulation runs deterministic by intercepting real time, randomness and I/O. Inside
  * `runGuarded`, a call that could make two runs with the same seed differ throws an error that
- * names the call site. Clocks, timers and most random functions do not throw, but use the
+ * names the call site. Clocks, timers, sockets and most random functions do not throw, but use the
  * clock passed to `runOn`.
  *
  * Each guard replaces a real function, and forwards all calls made outside a run. The guards do not
@@ -13,6 +13,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import { detectEscapes, patchSocketWrites, patchZlibStreams } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
+import { patchHooksThread } from './hooks-thread.ts';
 import { patchRequire } from './module-copies.ts';
 import {
   type Callable,
@@ -36,6 +37,8 @@ import {
   type ViolationListener,
 } from './run-context.ts';
 import { randomStandIns } from './seeded-random.ts';
+import { networkStandIns, patchAgentNames } from './virtual-network.ts';
+import { patchServerClose } from './virtual-server.ts';
 import { timerStandIns, VirtualTimer } from './virtual-timers.ts';
 
 const installations = new Set<symbol>();
@@ -97,6 +100,7 @@ function patchAll(): readonly Patch[] {
     }
   }
   made.push(...patchProcess(), patchRequire(), patchSocketWrites(), patchZlibStreams());
+  made.push(patchAgentNames(), patchHooksThread(), patchServerClose());
   stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();
@@ -161,6 +165,7 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
   const standIn =
     timerStandIns[call.label.replace('timers.', '')] ??
     randomStandIns[call.label] ??
+    networkStandIns[call.label] ??
     poolStandIn(call.label);
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {

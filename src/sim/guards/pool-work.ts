@@ -1,6 +1,7 @@
 /** Keeps virtual time still while Node's thread pool works for simulated code. */
 
 import asyncHooks, { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
+import { stackOf } from '../call-site.ts';
 import { isCallable } from './patch.ts';
 import { type Clock, currentRun, enterRun, runIn } from './run-context.ts';
 import type { StandIn } from './stand-in.ts';
@@ -22,6 +23,14 @@ export function poolStandIn(label: string): StandIn | undefined {
   const standIn = inPool(label);
   if (label === 'fs.promises.open')
     return async (call, ...args) => withPoolMethods(Object(await standIn(call, ...args)));
+  // Only the first run reads a package for `import()`, so that must take no virtual time.
+  if (label === 'fs.promises.readFile') {
+    return function readFile(call, ...args) {
+      const caller = stackOf(readFile).split('\n')[2] ?? '';
+      if (!caller.includes('node:internal/modules/esm/')) return standIn(call, ...args);
+      return currentRun()?.simulation?.real('import()', () => call.real(...args));
+    };
+  }
   // Without a callback, these two are synchronous.
   if (label === 'crypto.sign' || label === 'crypto.verify')
     return (call, ...args) =>

@@ -51,6 +51,21 @@ export function patchProcess(): Patch[] {
   ];
 }
 
+/**
+ * Node does not allow a guard on `process.exitCode`, so a run must check it after each turn.
+ *
+ * @returns a function that undoes an assignment, and returns the assigned code or 0
+ */
+export function watchExitCode(): () => number {
+  const before = process.exitCode;
+  return () => {
+    const { exitCode } = process;
+    if (exitCode === before) return 0;
+    process.exitCode = before;
+    return Number(exitCode ?? 0);
+  };
+}
+
 type Handler = (application: Application, args: unknown[], real: () => unknown) => unknown;
 
 /** Lets `handle` take the calls that a simulated process makes to a method of `process`. */

@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Application } from '../world/application.ts';
 import type { Stream } from '../world/random.ts';
+import type { Tcp } from '../world/tcp.ts';
 import type { RealWorldError } from './real-world-error.ts';
 
 /** Receives the error for every blocked call, because the caller may swallow that error. */
@@ -27,6 +28,7 @@ export interface Clock {
 
 /** The parts of a running simulation that the guards use. */
 export interface Simulation {
+  readonly tcp: Tcp;
   /** Runs `act` while virtual time stands still. `what` names it in the error for a timeout. */
   real<T>(what: string, act: () => T | Promise<T>): Promise<T>;
   onCreatePeer(options: unknown): void;

@@ -3,7 +3,7 @@
  *
  *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ return or failure
  *
- * Clocks and timers are simulated, and using a real socket fails the run (see guards.ts).
+ * Clocks, timers and sockets are simulated (see guards.ts).
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
@@ -41,6 +41,8 @@ export interface OneRun {
   readonly faults: readonly string[];
   /** What to print if the simulation passes, by topic. */
   readonly notices: ReadonlyMap<string, string>;
+  /** Whether real timing in PostgreSQL has mattered, so that a rerun may differ. */
+  readonly hasDatabaseRace: boolean;
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
@@ -94,12 +96,14 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   hasEnded = true;
   if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
   runState.end();
+  await runState.tcp.close();
   return reportOf(runState, setup);
 }
 
 function simulationOf(runState: RunState): Simulation {
-  const { serviceChecks } = runState;
+  const { serviceChecks, tcp } = runState;
   return {
+    tcp,
     real: (what, act) => callReal(runState, act, what),
     onCreatePeer: (options) => serviceChecks.onCreatePeer(options),
     takeExitCode: () => serviceChecks.takeExitCode(),
@@ -155,6 +159,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     notes: failure === null ? [] : runState.applicationLog.lines(),
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     notices: runState.serviceChecks.notices,
+    hasDatabaseRace: runState.hasDatabaseRace,
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,

@@ -56,6 +56,10 @@ export interface SimReport {
 /** Describes in one line how to reproduce a failure. */
 type DescribeRepeat = (token: string) => string;
 
+const databaseRace =
+  'PostgreSQL had several sessions waiting for locks, which it wakes in no fixed order, ' +
+  'or it interrupted a session in real time';
+
 /** Maximum number of reruns for shrinking the faults of a failing seed. */
 const shrinkRunsMax = 120;
 
@@ -63,7 +67,7 @@ const shrinkRunsMax = 120;
  * Runs a scenario on a mesh of real peers with simulated clocks, disks and connections. The
  * scenario and the programs that it runs on nodes are ordinary async code.
  *
- * Timers, `Date`, `performance.now` and common random functions are simulated. Inside a program,
+ * Timers, `Date`, `performance.now`, TCP and common random functions are simulated. In a program,
  * they belong to the node that runs it. In the scenario, they use the simulation's virtual time.
  * Real sockets, timers and peers would make the run nondeterministic, so using them fails the run.
  *
@@ -186,7 +190,9 @@ class Seeds {
       this.emitTrace();
       throw this.#failureOf(last, all, needed);
     }
-    if (this.#sim.twice) await this.#compare(run, pick(all, indices));
+    if (this.#sim.twice && run.hasDatabaseRace) {
+      this.notices.set('twice', `"twice" skipped some seeds, such as ${seed}: ${databaseRace}`);
+    } else if (this.#sim.twice) await this.#compare(run, pick(all, indices));
     this.#add(run);
   }
 
@@ -262,7 +268,7 @@ class Seeds {
   }
 
   #failureOf(
-    { seed, failure, events, faults, notes }: OneRun,
+    { seed, failure, events, faults, hasDatabaseRace, notes }: OneRun,
     all: readonly FaultStep[],
     needed: readonly number[],
   ): SimFailure {
@@ -273,7 +279,7 @@ class Seeds {
       cause: failure?.error,
       events,
       faults,
-      notes,
+      notes: hasDatabaseRace ? [...notes, `This seed may not replay: ${databaseRace}.`] : notes,
       repeat: this.#describeRepeat(token),
       seed,
       source: failure?.source ?? 'scenario',

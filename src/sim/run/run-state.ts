@@ -15,12 +15,13 @@ import type { Host, HostSetup } from '../world/host.ts';
 import type { Link } from '../world/link.ts';
 import { Points } from '../world/point.ts';
 import { Stream } from '../world/random.ts';
+import { Tcp } from '../world/tcp.ts';
 import { type SeenStep, World } from '../world/world.ts';
 import { ApplicationLog } from './application-log.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
 import { GoalTracker } from './goal-tracker.ts';
-import { hostOf, instanceOf, meshOf, nameAt, type ResolvedSim } from './resolve-sim.ts';
+import { hostOf, instanceOf, meshOf, nameAt, outside, type ResolvedSim } from './resolve-sim.ts';
 import { placeStep } from './scheduled-faults.ts';
 import { ServiceChecks } from './service-checks.ts';
 import { AcquireWaits, Waits } from './waits.ts';
@@ -60,6 +61,9 @@ export class RunState {
   readonly trail: EventTrail;
   readonly applicationLog: ApplicationLog;
   readonly serviceChecks: ServiceChecks;
+  readonly tcp: Tcp;
+  /** Whether real timing in PostgreSQL has mattered, so that a rerun may differ. */
+  hasDatabaseRace = false;
   /** The clock of everything outside the simulated machines. It shows true time. */
   readonly outsideClock: Clock;
   /** Listeners that are called when a host's process exits or crashes. */
@@ -90,6 +94,7 @@ export class RunState {
     world.watch(this.applicationLog);
     this.serviceChecks = new ServiceChecks(world, (source, error) => this.fail(source, error));
     world.watch(this.serviceChecks);
+    this.tcp = createTcp(world, this.points);
     this.options = options;
     this.seed = seed;
     this.world = world;
@@ -294,4 +299,18 @@ export class RunState {
     this.points.onTurn();
     this.conditions.onTurn();
   }
+}
+
+function createTcp(world: World, points: Points): Tcp {
+  const { hosts, kernel, network } = world;
+  const tcp = new Tcp({
+    kernel,
+    network,
+    outside,
+    isNode: (name) => hosts.has(name),
+    onPoint: (point, node) => points.reach(point, hosts.get(node)),
+    onRequest: (request) => world.onRequest(request),
+  });
+  network.watcher = tcp;
+  return tcp;
 }

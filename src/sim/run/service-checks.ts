@@ -5,6 +5,7 @@ import { describeValue, messageOf } from '../../peer/api/words.ts';
 import { isRecord, optionGroupOf } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';
 import { optionNames, resolveOptions } from '../../peer/options/resolve-options.ts';
+import { watchExitCode } from '../guards/process-guards.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenStep, World, WorldListener } from '../world/world.ts';
 
@@ -16,10 +17,10 @@ export class ServiceChecks implements WorldListener {
   /** Whether a fault or a lost lock has given the service a reason to fail. */
   hasHadFault = false;
   hasLoaded = false;
+  readonly takeExitCode: () => number = watchExitCode();
   readonly #world: World;
   readonly #fail: Fail;
   readonly #meshNames = new Set<unknown>();
-  readonly #runnerExitCode = process.exitCode;
 
   constructor(world: World, fail: Fail) {
     this.#world = world;
@@ -39,20 +40,12 @@ export class ServiceChecks implements WorldListener {
     this.hasHadFault = true;
   }
 
-  /** Node does not allow a guard on `process.exitCode`, so this checks it after each turn. */
   onTurn(): void {
     const code = this.takeExitCode();
     if (code === 0) return;
     const what = `a simulated process set process.exitCode to ${code}`;
     if (this.hasHadFault) this.#notice('exitCode', `${what}. Check which error it has caught`);
     else this.#fail('scenario', new Error(`Before any fault, ${what}. ${exitAdvice}`));
-  }
-
-  takeExitCode(): number {
-    const { exitCode } = process;
-    if (exitCode === this.#runnerExitCode) return 0;
-    process.exitCode = this.#runnerExitCode;
-    return Number(exitCode ?? 0);
   }
 
   onExit({ name, process: { application } }: Host, how: string): void {

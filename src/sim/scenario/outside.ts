@@ -4,6 +4,7 @@ import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 import { runIn, runOn } from '../guards/run-context.ts';
 import { outside } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
+import type { Point } from '../world/point.ts';
 import type { Process } from '../world/process.ts';
 
 interface OutsideCall<Result> {
@@ -34,7 +35,17 @@ export function callOutside<Result>(
   return new Promise((resolve, reject) => {
     if (!process.isAlive) return;
     process.application.activeCount += 1;
+    let hasResponse = false;
+    const reset = (): void => {
+      respond(() => reject(Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' })));
+    };
+    const reach = (point: Point): void => {
+      network.lastRequests.set(process.name, { reset });
+      points.reach(point, host);
+    };
     const respond = (settle: () => void): void => {
+      if (hasResponse) return;
+      hasResponse = true;
       const run = (): void => {
         kernel.noteMicrotasks();
         runState.waits.end(wait);
@@ -63,10 +74,11 @@ export function callOutside<Result>(
       kernel.after(delayUs, { kind: 'deliver', actor: null, detail: 'request', run });
     };
     const leave = (): void => {
-      points.reach('request sent', host);
+      if (hasResponse) return;
+      reach('request sent');
       process.machine.whenAwake(() => requestLink.whenOpen(null, send));
     };
-    points.reach('request made', host);
+    reach('request made');
     if (!points.defersRequests) return leave();
     kernel.after(0, { kind: 'turn', actor: process, detail: 'request', run: leave });
   });

@@ -4,6 +4,7 @@ import { describeValue } from '../../peer/api/words.ts';
 import type { Shape } from '../faults/fault.ts';
 import { reportEscape } from '../guards/escapes.ts';
 import { currentRun } from '../guards/run-context.ts';
+import { PostgresRelay, type SimPostgresClient } from '../postgres/relay.ts';
 import { functionOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import { outside } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
@@ -416,6 +417,18 @@ export class Sim {
   async real<Result>(act: () => Result | Promise<Result>): Promise<Result> {
     functionOf('call', act, 'the real work');
     return await (currentRun() === undefined ? act() : callReal(this.#runState, act));
+  }
+
+  /**
+   * Lets simulated code connect to the real PostgreSQL server at the client's host and port, with
+   * its own driver. A row lock waits in virtual time, and a crash rolls back. All sessions end with
+   * the run, but their data stays. See docs/testing.md#postgresql for an example and the limits.
+   *
+   * @param client must be connected before the simulation, as the same user as the service
+   * @throws `TypeError` for an invalid client
+   */
+  postgres(client: SimPostgresClient): void {
+    new PostgresRelay(this.#runState, client).start();
   }
 
   /**

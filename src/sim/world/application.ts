@@ -13,7 +13,7 @@ export class Application {
   modules: Map<string, NodeJS.Module | 'loading'> | undefined;
   /** The packages of which this process has its own copy. */
   readonly copiedPackages: Set<string> = new Set();
-  /** Number of referenced timers and pending requests, which keep a real process alive. */
+  /** Number of referenced timers, sockets and pending requests, which keep a real process alive. */
   activeCount = 0;
   hasExited = false;
   exitCode = 0;

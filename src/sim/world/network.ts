@@ -42,7 +42,17 @@ interface NetworkSetup {
   readonly latency: Latency;
 }
 
+/** Applies the network's faults to the TCP connections of programs. */
+export interface NetworkWatcher {
+  onReset(one: string, other: string): void;
+  onDied(process: Actor, how: Death): void;
+  onPowerOn(machine: string): void;
+}
+
 export class Network {
+  watcher: NetworkWatcher | null = null;
+  /** Each machine's latest request to an external system. */
+  readonly lastRequests: Map<string, { reset(): void }> = new Map();
   /** Called with each new link. */
   readonly onLink: Set<(link: Link) => void> = new Set();
   /** Called with each process that has exited or crashed. */
@@ -142,6 +152,7 @@ export class Network {
 
   /** Breaks the connections between two machines. Each end closes after its own delay. */
   reset(one: string, other: string, delaysUs: readonly [number, number]): void {
+    this.watcher?.onReset(one, other);
     for (const { dialer, acceptor } of this.#between(one, other)) {
       const [first, second] = dialer.actor.name === one ? delaysUs : [delaysUs[1], delaysUs[0]];
       dialer.break('Connection reset', first);
@@ -151,6 +162,7 @@ export class Network {
 
   /** Breaks the connections between two machines. Messages in transit still arrive. */
   sever(one: string, other: string): void {
+    this.watcher?.onReset(one, other);
     for (const { dialer, acceptor } of this.#between(one, other)) {
       dialer.sever();
       acceptor.sever();
@@ -176,6 +188,7 @@ export class Network {
   /** Closes a dead process's sockets. With `silent`, its machine stays off until `powerOn`. */
   died(actor: Actor, how: Death): void {
     this.onDied(actor, how);
+    this.watcher?.onDied(actor, how);
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
     }
@@ -193,6 +206,7 @@ export class Network {
 
   powerOn(machine: string): void {
     this.#poweredOff.delete(machine);
+    this.watcher?.onPowerOn(machine);
     // The restarted machine resets its old connections.
     for (const { dialer, acceptor } of [...this.#pairs]) {
       const [mine, theirs] =

@@ -20,7 +20,8 @@ import type { SeenStep, WorldListener } from './world.ts';
  * - `link up`, `link down`: a node's connection to another peer has opened or closed.
  * - `mark asked`: a voter has started saving its high-water mark to disk. The voter uses this
  *   number after a restart to make sure that fencing tokens keep increasing.
- * - `request made`, `request sent`: a program has called `request()`, or that request has left.
+ * - `request made`, `request sent`: a program has called `request()` or written to a server outside
+ *   the nodes, or that request has left.
  */
 export type Point =
   | `${Message['type']} sent`

@@ -66,9 +66,8 @@ const calls: readonly (readonly [label: string, call: () => unknown])[] = [
   ['timersPromises.setImmediate', () => nextTurn()],
   ['timersPromises.scheduler.wait', () => scheduler.wait(0)],
   ['fetch', () => fetch('data:,hello')],
-  ['net.connect', () => connect('/no/such/pipe').on('error', () => {})],
+  ['net.Socket#connect', () => connect('/no/such/pipe').on('error', () => {})],
   ['net.Socket#connect', () => new net.Socket().on('error', () => {}).connect('/no/such/pipe')],
-  ['net.createServer', () => net.createServer()],
   [
     'net.Server#listen',
     () =>
@@ -77,9 +76,9 @@ const calls: readonly (readonly [label: string, call: () => unknown])[] = [
         .listen('/no/such/pipe')
         .on('error', () => {}),
   ],
-  ['http.get', () => http.get({ socketPath: '/no/such/pipe' }).on('error', () => {})],
-  ['http.request', () => http.request({ socketPath: '/no' }).on('error', () => {})],
-  ['https.get', () => https.get({ socketPath: '/no/such/pipe' }).on('error', () => {})],
+  ['net.Socket#connect', () => http.get({ socketPath: '/no/such/pipe' }).on('error', () => {})],
+  ['net.Socket#connect', () => http.request({ socketPath: '/no' }).on('error', () => {})],
+  ['tls.connect', () => https.get({ socketPath: '/no/such/pipe' }).on('error', () => {})],
   ['dgram.createSocket', () => createSocket('udp4').close()],
   ['dns.promises.lookup', () => lookup('127.0.0.1')],
   ['new Worker', () => new Worker('', { eval: true })],

@@ -44,7 +44,7 @@ test('each process has its own CommonJS modules, even if it requires them late',
       });`,
     'peer.cjs':
       "require('./app.cjs'); module.exports = " +
-      "require('lockmesh').createPeer({ discover: '~/a' });",
+      "require('lockmesh').createPeer({ discover: undefined });",
   };
   expect(await simulate(files)).toBe('3 grants\n');
 });
@@ -52,21 +52,23 @@ test('each process has its own CommonJS modules, even if it requires them late',
 test.each([
   ["import './missing.mjs';", /Cannot find module/],
   ["Promise.reject(new Error('a bug'));", /\(node a\): a bug/],
-  ["import { Server } from 'node:http'; new Server().listen(0, '127.0.0.1');", /inject.*app.mjs:1/],
+  ["import { Server } from 'node:http'; new Server().listen('a.sock');", /TCP port.*app.mjs:1/],
 ])('%s fails the run', async (source, reason) => {
   const output = await simulate({ 'app.mjs': source });
   expect(output).toMatch(/^Seed 1 failed/);
   expect(output).toMatch(reason);
 });
 
-test('a dynamic import works or fails the run, depending on the Node version', async () => {
+test('a dynamic import takes no virtual time', async () => {
   const output = await simulate({
-    'app.mjs': "setTimeout(() => import('./late.mjs'), 100);",
+    'app.mjs': "setTimeout(() => import('lazy').then(() => import('./late.mjs')), 100);",
+    'node_modules/lazy/package.json': '{ "exports": "./index.mjs" }',
+    'node_modules/lazy/index.mjs': 'export default 1;',
     'late.mjs':
       "import { createPeer } from 'lockmesh'; " +
-      "(await createPeer({ discover: '~/a' })).withLock('x', Date);",
+      "(await createPeer({ discover: undefined })).withLock('x', Date);",
   });
-  expect(output).toMatch(/^3 grants|use a static import/);
+  expect(output).toBe('3 grants\n');
 });
 
 test("a package that requires a service's file gets the copy of the calling process", async () => {

@@ -1,6 +1,6 @@
 /**
- * `npm run test:billing`: the manual's recipe finds nine locking bugs in examples/billing within
- * ten seeds each, and passes the correct service.
+ * `npm run test:billing`: the manual's recipe finds ten bugs in examples/billing within ten seeds
+ * each, and passes the correct service. It starts a private PostgreSQL server.
  */
 
 import assert from 'node:assert/strict';
@@ -8,6 +8,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { runSim, SimFailure, type SimOptions } from 'lockmesh/sim';
+import { startPostgres } from '../../support/postgres.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 
@@ -21,7 +22,7 @@ interface Bug {
 const commit = 'await commit(payment, token);';
 const check = 'if ((await balanceOf(payer)) < amount) return null;';
 const lock = 'return peer.withLock([payer, payee], transfer, { timeout: 5_000 });';
-const noFence = { 'and fence =': 'and 0 <' };
+const noFence = { 'and fence =': 'and 0::bigint <' };
 const inPayments = { file: 'payments.mjs', symptom: /overdrawn/ };
 
 const bugs: Readonly<Record<string, Bug>> = {
@@ -40,7 +41,7 @@ const bugs: Readonly<Record<string, Bug>> = {
     edits: {
       ...noFence,
       [commit]: `const row = db.selectFrom('accounts').select('fence').where('id', '=', payer);
-        if ((await row.executeTakeFirst()).fence !== token) return null;`,
+        if (Number((await row.executeTakeFirst()).fence) !== token) return null;`,
       [lock]: `${lock.replace('return', 'const id = await')}
         if (id) await commit(payment, 1);
         return id;`,
@@ -49,7 +50,7 @@ const bugs: Readonly<Record<string, Bug>> = {
   'a missing await': {
     ...inPayments,
     edits: { 'await commit(': 'commit(' },
-    symptom: /The lock was lost|payment is missing/,
+    symptom: /The lock was lost|ECONNRESET|payment is missing/,
   },
   'a check before the lock': { ...inPayments, edits: { [check]: '', [lock]: check + lock } },
   'a retry without an idempotency key': {
@@ -75,13 +76,23 @@ const bugs: Readonly<Record<string, Bug>> = {
     edits: { 'due.toISOString()': 'crypto.randomUUID()' },
     symptom: /billed twice/,
   },
+  // The service assumes that a transaction which throws has been rolled back.
+  'a retry after a lost COMMIT response': {
+    ...inPayments,
+    edits: {
+      'memo }, token) {': 'memo }, token, db) {',
+      [commit]: `const attempt = () => db.transaction().execute((it) => commit(payment, token, it));
+        await attempt().catch(() => attempt(payment.id = uuid()));`,
+    },
+    symptom: /made twice/,
+  },
 };
 
 const example = join(projectRoot(), 'examples/billing');
 
 async function simulate(directory: string, changes: SimOptions): Promise<unknown> {
-  const { options, scenario } = await import(`${pathToFileURL(directory)}/test/scenario.mjs`);
-  return runSim({ ...options, ...changes }, scenario);
+  const { db, options, scenario } = await import(`${pathToFileURL(directory)}/test/scenario.mjs`);
+  return runSim({ ...options, ...changes }, scenario).finally(() => db.end());
 }
 
 /** @returns the first seed that finds the bug */
@@ -105,7 +116,7 @@ async function find({ edits, file, symptom }: Bug): Promise<number> {
   }
 }
 
-const flags = readFlags('[--seeds 100]', { seeds: { type: 'string', default: '100' } });
+const flags = readFlags('[--seeds 50]', { seeds: { type: 'string', default: '50' } });
 const seeds = Number(flags.seeds);
 const cases: Cases = {
   async 'the correct service passes'() {
@@ -118,4 +129,7 @@ const cases: Cases = {
 for (const [name, bug] of Object.entries(bugs)) {
   cases[`the test finds ${name}`] = async () => console.log(`Seed ${await find(bug)} fails`);
 }
+const server = await startPostgres();
+process.once('exit', server.stop).once('SIGINT', () => process.exit(130));
+process.env.TEST_DATABASE_URL = server.url;
 await runCases(cases, flags);

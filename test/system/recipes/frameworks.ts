@@ -16,7 +16,7 @@ import { answers, type Environment, Recipes } from './recipes.ts';
 export const installed: string = join(projectRoot(), 'node_modules');
 
 /** The function that the page leaves to its reader. */
-const work = `
+export const work = `
 async function work({ signal, fence }: { signal: AbortSignal; fence: number }) {
   signal.throwIfAborted();
   return 'paid with token ' + fence + '\\n';

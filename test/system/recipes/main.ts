@@ -24,6 +24,7 @@ import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-ho
 import { alertsUnderPm2, underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
+import { simulateNest, simulateServers } from './simulated.ts';
 import { underSystemd } from './systemd.ts';
 
 const cases = {
@@ -40,6 +41,8 @@ const cases = {
   'the recipe for NestJS does the same, runs a job once, and finishes its test': () =>
     inNest('module'),
   'NestJS as CommonJS does the same': () => inNest('commonjs'),
+  'the simulator runs the example server, Express and Fastify': simulateServers,
+  'the simulator runs NestJS': simulateNest,
   'a job of several steps completes through reloads, a kill, a pause and full shutdowns':
     completeRuns,
   'the recipe for Next.js does the same, and keeps one peer through a reload': inNext,

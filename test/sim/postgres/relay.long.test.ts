@@ -1,0 +1,93 @@
+/** Simulated processes use a real PostgreSQL server through their own driver. */
+
+import pg from 'pg';
+import { afterAll, afterEach, expect, test } from 'vitest';
+import { runSim } from '../../../src/sim/index.ts';
+import { startPostgres } from '../../support/postgres.ts';
+import { errorOf } from '../../support/waiting.ts';
+
+const server = await startPostgres();
+const db = new pg.Client(server.url);
+await db.connect();
+afterAll(() => db.end().finally(server.stop));
+
+afterEach(async () => {
+  const sessions = await db.query(
+    "select from pg_stat_activity where backend_type = 'client backend'",
+  );
+  expect(sessions.rows).toHaveLength(1);
+});
+
+const add = (amount, id = 1) => `update account set balance = balance + ${amount} where id = ${id}`;
+const total = async () => Number((await db.query('select sum(balance) from account')).rows[0].sum);
+
+function simulate(scenario) {
+  return runSim({ twice: true }, async (sim) => {
+    const create = 'create table account as select generate_series(1, 2) as id, 0 as balance';
+    await sim.real(() => db.query(`drop table if exists account; ${create}`));
+    sim.postgres(db);
+    await scenario(sim, ...sim.nodes);
+  });
+}
+
+async function execute(...statements) {
+  const client = new pg.Client(server.url);
+  await client.connect();
+  for (const sql of statements) {
+    await client.query(sql);
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+}
+
+test('a row lock waits in virtual time, until a crash rolls its holder back', () =>
+  simulate(async (sim, a, b) => {
+    await a.run(() => execute('begin', add(100)));
+    const adding = b.run(() => execute(add(1)));
+    expect(await Promise.race([adding, sim.sleep(60_000).then(() => 'waits')])).toBe('waits');
+    a.crash();
+    await adding;
+    expect(await sim.real(total)).toBe(1);
+  }));
+
+test('a slow statement, and one that is read in parts, take no virtual time', () =>
+  simulate(async (sim, a) => {
+    const start = sim.now;
+    await a.run(() => execute('select pg_sleep(0.5)', { text: 'table account', rows: 1 }));
+    expect(sim.now - start).toBeLessThan(400);
+  }));
+
+test('the server resolves a deadlock', () =>
+  simulate(async (sim, a, b) => {
+    const transfer = (first, second) =>
+      execute('begin', add(1, first), add(1, second), 'commit').catch(({ code }) => code);
+    const results = await Promise.all([a.run(() => transfer(1, 2)), b.run(() => transfer(2, 1))]);
+    expect([results.sort(), await sim.real(total)]).toEqual([['40P01', undefined], 2]);
+  }));
+
+test('a report shows parameters and a race, and blocked statements never commit', async () => {
+  const run = simulate(async (sim, a, b, c) => {
+    await a.run(() => execute('begin', { text: add('$1', '$2'), values: [100, 1] }));
+    for (const node of [b, c]) void node.run(() => execute(add(1)));
+    await sim.sleep(1_000);
+    throw new Error('a bug');
+  });
+  const { message } = await errorOf(run);
+  expect(message).toContain(`a: ${add("'100'", "'1'")}`);
+  expect(message).toContain('This seed may not replay');
+  expect(await total()).toBe(0);
+});
+
+test.each([
+  ['Cannot use COPY', () => execute('copy account from stdin')],
+  ['Cannot use LISTEN', () => execute('listen news')],
+  ['sslmode=disable', () => new pg.Client({ connectionString: server.url, ssl: true }).connect()],
+])('a run fails with "%s"', async (advice, program) => {
+  await expect(simulate((_sim, a) => a.run(program))).rejects.toThrow(advice);
+});
+
+test.each([
+  ['await client.connect()', new pg.Client(server.url)],
+  ['not a pool', new pg.Pool({ connectionString: server.url })],
+])('a wrong client fails with "%s"', async (advice, client) => {
+  await expect(runSim({}, (sim) => sim.postgres(client))).rejects.toThrow(advice);
+});
