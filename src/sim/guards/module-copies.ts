@@ -76,8 +76,8 @@ export function importCopy(url: URL, { application, kernel, run }: Importer): Pr
     }
     if (application.copiedPackages.size > 0) {
       throw new TypeError(
-        `Cannot load ${url.href}: the "copy" option requires a CommonJS service, but this is an ES ` +
-          'module. Compile it to CommonJS, or create an instance of the package in your service',
+        `Cannot load ${url.href}: the "copy" option requires a CommonJS service, but this is an ` +
+          'ES module. Compile it to CommonJS, or create an instance of the package in your service',
       );
     }
     // Node links the whole graph before it runs the first import.

@@ -64,7 +64,7 @@ export async function virtualFetch(input: string | Request, init?: RequestInit):
 function readBody(request: Request, init: RequestInit | undefined): Promise<ArrayBuffer> {
   const reading = request.arrayBuffer();
   // Since Node 24, reading a blob takes real time. A caller's own stream may need virtual time.
-  const hasBlob = init?.body instanceof Blob || init?.body instanceof FormData;
+  const hasBlob = ['Blob', 'File', 'FormData'].includes(Object(init?.body)[Symbol.toStringTag]);
   return (hasBlob && currentRun()?.simulation?.real('fetch()', () => reading)) || reading;
 }
 

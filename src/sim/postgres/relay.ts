@@ -19,7 +19,7 @@ export interface SimPostgresClient {
   /** The TCP port of the server. */
   readonly port: number;
   /** Runs a statement. */
-  query(sql: string): Promise<{ rows: unknown[] }>;
+  readonly query: (sql: string) => Promise<{ rows: unknown[] }>;
 }
 
 /** Real time after which a session without a response may be waiting for a lock. */

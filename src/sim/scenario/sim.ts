@@ -422,10 +422,20 @@ export class Sim {
   /**
    * Lets simulated code connect to the real PostgreSQL server at the client's host and port, with
    * its own driver. A row lock waits in virtual time, and a crash rolls back. All sessions end with
-   * the run, but their data stays. See docs/testing.md#postgresql for an example and the limits.
+   * the run, but their data stays. See docs/testing.md#postgresql for a full test and the limits.
    *
    * @param client must be connected before the simulation, as the same user as the service
    * @throws `TypeError` for an invalid client
+   * @example
+   * ```ts
+   * import type { SimPostgresClient } from 'lockmesh/sim';
+   *
+   * // Call this at the start of each run, with a connected pg.Client.
+   * async function useDatabase(db: SimPostgresClient) {
+   *   await sim.real(() => db.query('truncate accounts restart identity'));
+   *   sim.postgres(db);
+   * }
+   * ```
    */
   postgres(client: SimPostgresClient): void {
     new PostgresRelay(this.#runState, client).start();

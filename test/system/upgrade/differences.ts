@@ -28,6 +28,8 @@ type Kind =
   | 'a CA that is always checked'
   | 'a logged error without its attached data'
   | 'timers and random functions that work in a simulation'
+  | 'I/O that works in a simulation'
+  | 'a failure report without protocol events'
   | 'a new warning'
   | 'superseded by a later release';
 
@@ -58,12 +60,73 @@ const replayToken = {
 const simulatedTimer = {
   tests: ['runs simulations, too'],
   kind: 'timers and random functions that work in a simulation',
-  reason: 'A service must run unchanged. Connections are still blocked.',
+  reason: 'A service must run unchanged. Child processes are still blocked.',
   program: 'dist/test/sim/node-test.js',
-  edits: [['setTimeout', 'fetch']],
+  edits: [
+    ['setTimeout(', "process.getBuiltinModule('child_process').spawn('node', "],
+    ['call setTimeout', 'call .*spawn'],
+  ],
+} as const;
+
+const earlyExit = {
+  commits: ['b91cc7a3'],
+  kind: 'a corrected wrong result',
+  reason: 'A run passed although the service had exited with an error before any fault.',
+} as const;
+
+const simulatedIo = {
+  commits: ['b91cc7a3'],
+  kind: 'I/O that works in a simulation',
+  reason: 'A real service listens on a port, and uses synchronous zlib.',
 } as const;
 
 export const differences: readonly Difference[] = [
+  {
+    ...earlyExit,
+    file: 'test/sim/guards/ordinary-code.test.ts',
+    tests: ['ends alone with call 0'],
+    edits: [['[() => process.exit(1)', '[() => process.exit(0)']],
+  },
+  {
+    ...earlyExit,
+    file: 'test/sim/run/reports.test.ts',
+    tests: ['an exit with code 1'],
+    edits: [['process.exit(code)', "{ sim.node('b').pause(10); process.exit(code); }"]],
+  },
+  {
+    ...simulatedIo,
+    file: 'test/sim/guards/ordinary-code.test.ts',
+    tests: ['with its seed and "sim.real()" after unawaited call 4'],
+    edits: [['createGzip()', "createGzip().end('text')"]],
+  },
+  {
+    ...simulatedIo,
+    file: 'test/sim/guards/load.long.test.ts',
+    tests: ['import { Server }'],
+    edits: [
+      [
+        "simulate({ 'app.mjs': source })",
+        `simulate({ 'app.mjs': source.replace('(0,', "('a.sock',") })`,
+      ],
+      ['/inject', '/TCP port'],
+    ],
+  },
+  {
+    commits: ['b91cc7a3'],
+    file: 'test/sim/guards/load.long.test.ts',
+    tests: ['each process has its own CommonJS', 'a dynamic import'],
+    kind: 'a new warning',
+    reason: 'A service without "discover" would not share its locks in production.',
+    edits: [['createPeer()', 'createPeer({ discover: undefined })']],
+  },
+  {
+    commits: ['b91cc7a3'],
+    file: 'test/sim/run/reports.test.ts',
+    tests: ['an early log line'],
+    kind: 'a failure report without protocol events',
+    reason: 'Protocol events matter only if a built-in check has failed.',
+    edits: [['Last events:', 'To reproduce:']],
+  },
   { commits: ['7da2199'], file: 'test/sim/sim-vitest.integration.test.ts', ...simulatedTimer },
   { commits: ['40e1636'], file: 'test/sim/sim-vitest.long.test.ts', ...simulatedTimer },
   {
