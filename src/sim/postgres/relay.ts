@@ -18,8 +18,20 @@ export interface SimPostgresClient {
   readonly host: string;
   /** The TCP port of the server. */
   readonly port: number;
-  /** Runs a statement. */
-  readonly query: (sql: string) => Promise<{ rows: unknown[] }>;
+  /**
+   * Runs a statement.
+   *
+   * @example
+   * ```ts
+   * import type { SimPostgresClient } from 'lockmesh/sim';
+   *
+   * async function readAccounts(db: SimPostgresClient) {
+   *   const { rows } = await sim.real(() => db.query('select * from accounts'));
+   *   return rows;
+   * }
+   * ```
+   */
+  query(sql: string): Promise<{ rows: unknown[] }>;
 }
 
 /** Real time after which a session without a response may be waiting for a lock. */
