@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import ts from 'typescript';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { startPostgres } from '../support/postgres.ts';
 import { exists, filesIn, root, textOf } from '../support/sources.ts';
 import { inFolder, runCode, runInMesh } from './example-runs.ts';
@@ -45,7 +45,7 @@ test('shell blocks name scripts and files that exist', () => {
 });
 
 /** Saves a file where it can import lockmesh, and runs Node there. */
-function runNode(file: string, code: string, args = [file]) {
+function runNode(file: string, code: string, args = [file], variables = {}) {
   mkdirSync(join(root, 'dist/snippets'), { recursive: true });
   const cwd = mkdtempSync(join(root, 'dist/snippets/run-'));
   const locks = mkdtempSync('/tmp/lockmesh-');
@@ -53,7 +53,8 @@ function runNode(file: string, code: string, args = [file]) {
     for (const folder of [cwd, locks]) rmSync(folder, { recursive: true });
   });
   writeFileSync(join(cwd, file), code);
-  const options = { cwd, env: { LOCKMESH_DISCOVER: locks, NO_COLOR: '1' }, timeout: 55_000 };
+  const env = { LOCKMESH_DISCOVER: locks, NO_COLOR: '1', ...variables };
+  const options = { cwd, env, timeout: 55_000 };
   return promisify(execFile)(process.execPath, args, options);
 }
 
@@ -118,10 +119,10 @@ test('the test of an unchanged service passes in the billing example', async () 
   const { code } = inLanguage('js').find((it) => it.code.includes('sim.postgres'));
   const server = await startPostgres();
   onTestFinished(server.stop);
-  vi.stubEnv('TEST_DATABASE_URL', server.url);
+  const env = { TEST_DATABASE_URL: server.url };
   const example = pathToFileURL(join(root, 'examples/billing/test/'));
   const placed = code.replace(/'(?=\.\.?\/)/g, `'${example}`).replace('seeds: 10', 'seeds: 1');
   const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
   const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
-  expect((await runNode('billing.test.mjs', placed, args)).stdout).toContain('1 passed');
+  expect((await runNode('billing.test.mjs', placed, args, env)).stdout).toContain('1 passed');
 });
