@@ -49,6 +49,8 @@ export async function scenario(sim) {
   sim.heal();
   const paid = "select distinct account from invoices where state = 'paid'";
   while ((await count(paid)) < accounts) await sim.sleep(1_000);
+  await sim.sleep(2_000);
+  for (const nth of [1, 2, 3, 4]) await overtakePayment(sim, nth, accepted);
   await sim.sleep(5_000);
   const [{ now }] = await query('select now()::text');
   await sim.sleep(2_000);
@@ -69,10 +71,24 @@ async function sendPayments(sim, { id }, accepted) {
   while (sim.now < 20_000) {
     await sim.sleep(500 - (Date.now() % 500)); // in step, so that requests compete
     const [payer, payee] = sim.random.shuffled(['a1', 'a2']);
-    const body = JSON.stringify({ payer, payee, amount: 100, memo: `${id} at ${sim.now}` });
-    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
-    const response = await fetch(`http://${id}:3000/payments`, init).catch(() => null);
-    if (response?.status === 201) accepted.push((await response.json()).id);
-    if (response?.status === 500) assert.match(await response.text(), /ECONNRESET/);
+    await pay(id, { payer, payee, memo: `${id} at ${sim.now}` }, accepted);
   }
+}
+
+/** Pauses a before its nth statement, while b spends the same money. Random faults rarely do. */
+async function overtakePayment(sim, nth, accepted) {
+  const payment = { payer: `a${nth + 2}`, payee: 'a1' };
+  const first = pay('a', { ...payment, memo: `paused ${nth}` }, accepted);
+  for (let i = 0; i < nth; i++) await Promise.race([sim.at('request made', { node: 'a' }), first]);
+  sim.node('a').pause(2_000);
+  const second = pay('b', { ...payment, memo: `overtaking ${nth}` }, accepted);
+  await Promise.all([first, second, sim.sleep(3_000)]);
+}
+
+async function pay(id, payment, accepted) {
+  const body = JSON.stringify({ ...payment, amount: 100 });
+  const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+  const response = await fetch(`http://${id}:3000/payments`, init).catch(() => null);
+  if (response?.status === 201) accepted.push((await response.json()).id);
+  if (response?.status === 500) assert.match(await response.text(), /ECONNRESET/);
 }
