@@ -100,7 +100,7 @@ export function isNode(path: string): boolean {
   return /^v\d/.test(spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout);
 }
 
-function refuse(message: string): never {
+export function refuse(message: string): never {
   console.error(message);
   process.exit(2);
 }
