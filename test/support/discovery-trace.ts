@@ -59,6 +59,7 @@ import type {
   OwnState,
 } from '../../src/protocol/discovery/own-state.ts';
 import { kubernetes, network, singleHost } from '../../src/protocol/discovery/platform.ts';
+import { noPods } from '../../src/protocol/discovery/pod-facts.ts';
 import type { BootstrappedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
 import { peerId, stamp } from '../../src/protocol/model/ids.ts';
 
@@ -235,14 +236,15 @@ class Player {
       peer.shown = code;
       this.#print(peer, `waits: ${code}`);
     }
-    const lists = { list: peer.list ?? this.#list, extra: this.#extra, stopped: this.#stopped };
-    const answer = {
-      ...lists,
+    const podFacts = {
+      ...noPods,
+      stopped: this.#stopped,
       partlyRunning: this.#partlyRunning,
       booting: this.#booting,
       lacksPort: peer.isWorker,
-      blocker: peer.blocker,
     };
+    const list = peer.list ?? this.#list;
+    const answer = { list, extra: this.#extra, podFacts, blocker: peer.blocker };
     for (const output of outputs) {
       if (output.type === 'list') {
         peer.lookUps.push(this.#now / 1_000);

@@ -25,7 +25,7 @@ const outdatedMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
   const { address, answer, contacts } = discovery;
-  const stopped = new Set(answer.stopped);
+  const stopped = new Set(answer.podFacts?.stopped);
   // Ignore an outdated wait: discovery learns of a quorum only at the end of the turn.
   const wait = view.hasQuorum && !isAboutList(discovery.wait) ? null : discovery.wait;
   const list = [...contacts.list, ...stopped].sort();

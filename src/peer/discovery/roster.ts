@@ -29,7 +29,7 @@ import { Takeovers } from './takeovers.ts';
 
 export type DiscoveryContext = PeerContext & { readonly settings: ResolvedDiscovery };
 
-type DiscoveryView = Pick<Discovery, 'answer' | 'successorsLinkedBy'>;
+type DiscoveryView = Pick<Discovery, 'offersUnlistedAddress' | 'podFacts' | 'successorsLinkedBy'>;
 
 interface Linked {
   readonly linkedAtMs: number;
@@ -179,7 +179,7 @@ export class Roster {
     const now = runtime.monotonic();
     const links = new Map(core.driver.linkStatus().map((link) => [link.peer, link]));
     this.#address = own.address;
-    this.#terminating = new Set(discovery.answer.terminating);
+    this.#terminating = new Set(discovery.podFacts.terminating);
     this.#successorsLinkedBy = discovery.successorsLinkedBy;
     this.#updatePeers(links);
     this.#updateVotes(links, now);
@@ -195,7 +195,8 @@ export class Roster {
     if (electorate && this.#proposal === null && this.#retryAt <= now) this.#choose(electorate);
     // Delay the first note, for a limited time, until discovery lists this peer. Voters count a
     // peer only after that note, so `ready()` is delayed too (rule 13.18).
-    if (!this.#awaitsListing(own)) this.#sendNotes(this.#drainingIfTerminating(own));
+    if (!discovery.offersUnlistedAddress && this.#awaitsListing(own)) return;
+    this.#sendNotes(this.#drainingIfTerminating(own));
   }
 
   /** Returns the time at which this closing peer may leave. Call `review` first. */
@@ -273,9 +274,8 @@ export class Roster {
   }
 
   #awaitsListing({ address, ageMs = 0, phase }: Note): boolean {
-    const { delayMs, platform } = this.#context.settings;
-    if (platform.votesUnlisted || address !== null) return false;
-    return phase === 'open' && ageMs < delayMs + listingMs;
+    const { delayMs } = this.#context.settings;
+    return address === null && phase === 'open' && ageMs < delayMs + listingMs;
   }
 
   #sendNotes(own: Note & Sender): void {

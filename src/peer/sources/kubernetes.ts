@@ -44,7 +44,7 @@ export async function listPods(
   // An unlisted member may just be a Job. But if this peer has a quorum and the list is empty, the
   // voters are unlisted too, so the discovery source is misconfigured.
   const isWrong = hasQuorum && blocker && list.length === 0;
-  const warning = facts.replacesAllVoters
+  const warning = facts.podFacts?.replacesAllVoters
     ? 'This peer will not become ready, because this rolling update would leave ' +
       `${pod?.workload} without any pod that can vote. Add containerPort: ${query.port} back ` +
       'to the pod template.'

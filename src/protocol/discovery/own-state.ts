@@ -5,6 +5,7 @@
 import type { PeerId, Stamp } from '../model/ids.ts';
 import type { Open, SurvivorEnded } from '../model/input.ts';
 import type { Platform } from './platform.ts';
+import type { PodFacts } from './pod-facts.ts';
 import type { BootstrappedMesh, Note, Report, Result } from './report.ts';
 
 export interface DiscoveryOptions {
@@ -51,25 +52,8 @@ export interface LookUpResult {
   readonly list: readonly string[];
   /** Addresses that are also queried, but count only if a peer responds there (rule 13.3). */
   readonly extra?: readonly string[] | undefined;
-  /** The listed addresses whose containers are reported as stopped (rule 13.19). */
-  readonly stopped?: readonly string[] | undefined;
-  /** The stopped addresses whose pods have a different container that runs (rule 13.22). */
-  readonly partlyRunning?: readonly string[] | undefined;
-  /** The listed addresses at which a process has just been restarted (rule 13.19). */
-  readonly booting?:
-    | readonly { readonly address: string; readonly startedAt: number }[]
-    | undefined;
-  /** The listed addresses whose processes the platform is about to terminate (rule 13.20). */
-  readonly terminating?: readonly string[] | undefined;
-  /** This peer's zone, if the platform reports one (rule 13.20). */
-  readonly zone?: string | undefined;
-  /** Whether this peer's pod omits the port declaration. This never changes. */
-  readonly lacksPort?: boolean | undefined;
-  /**
-   * Whether this peer's pod omits the port, and its rolling update will replace all pods that
-   * declare it (rule 13.18).
-   */
-  readonly replacesAllVoters?: boolean | undefined;
+  /** Set only in Kubernetes. */
+  readonly podFacts?: PodFacts | undefined;
   /** The bootstrap blocker: why this list must not cause a bootstrap, and the fix (rule 13.4). */
   readonly blocker?: string | undefined;
 }

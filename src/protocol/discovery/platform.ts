@@ -30,8 +30,8 @@ export interface Platform {
   readonly sharesLists: boolean;
   /** Whether a peer continues its lookups while it follows another peer (rule 13.4). */
   readonly followersLookUp: boolean;
-  /** Whether a peer offers its address, and so can get a vote, before it is listed (rule 13.2). */
-  readonly votesUnlisted: boolean;
+  /** Whether the list comes from the Kubernetes API, which selects the `Listing` class. */
+  readonly listsPods: boolean;
   /** Number of leases that an instance must run before the mesh grows for it (rule 13.10). */
   readonly probationLeases: number;
   /** Maximum number of additional dials to allow while others are slow or dead (rule 13.4). */
@@ -66,7 +66,7 @@ export const network: Platform = {
   carriesLocks: false,
   sharesLists: true,
   followersLookUp: true,
-  votesUnlisted: true,
+  listsPods: false,
   probationLeases: 1,
   slowDialsMax: 3,
   dialTimeoutMs: 5_000,
@@ -114,8 +114,7 @@ export const kubernetes: Platform = {
   ...network,
   sharesLists: false,
   followersLookUp: false,
-  // A pod may run long before it is listed. Without a vote, it cannot endanger a bootstrap.
-  votesUnlisted: false,
+  listsPods: true,
   // A member must find itself in the list soon, because a closing voter may be waiting for it.
   memberLookUpMsMax: slowPollMs,
   // Back off without limit, because there may be hundreds of workers that the selector omits.

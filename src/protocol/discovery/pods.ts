@@ -65,9 +65,8 @@ export function evaluatePods(pods: readonly Pod[], reader: PodReader): LookUpRes
     return list.filter((address) => !others.has(address));
   };
   const booting = new Set(whereAll((pod) => isBooting(pod, reader)));
-  return {
-    list,
-    extra: [...new Set(pods.flatMap((pod) => pod.addresses))].filter((it) => !listed.has(it)),
+  const extra = [...new Set(pods.flatMap((pod) => pod.addresses))].filter((it) => !listed.has(it));
+  const podFacts = {
     stopped: whereAll((pod) => pod.container === 'stopped' || (pod === own && isStale(reader))),
     partlyRunning: whereAll((pod) => pod.container === 'stopped' && pod.startedAt !== undefined),
     booting: pods.flatMap(({ addresses: [address = ''], container, startedAt = -Infinity }) => {
@@ -78,6 +77,7 @@ export function evaluatePods(pods: readonly Pod[], reader: PodReader): LookUpRes
     lacksPort: own?.container === null,
     replacesAllVoters: own?.container === null && ownsAllPodsWithPort(own.workload, pods),
   };
+  return { list, extra, podFacts };
 }
 
 function listedOf(pods: readonly Pod[]): ReadonlySet<string> {

@@ -29,7 +29,7 @@ export async function doctorWithDiscovery(setup: SurveySetup): Promise<CommandRe
     source,
     results: addressResultsOf(sightings, source),
     blocker: survey.answer.blocker,
-    stopped: survey.answer.stopped,
+    stopped: survey.answer.podFacts?.stopped,
     pods: survey.answer.pods,
     pidAt: (address) => findPid(source, address),
   };

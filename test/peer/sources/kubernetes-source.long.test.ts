@@ -104,7 +104,7 @@ test('the error for an invalid API port shows its value', async () => {
 });
 
 const listed = { list: [address] };
-const stopped = { ...listed, stopped: [address] };
+const stopped = { ...listed, podFacts: { stopped: [address] } };
 const extra = { extra: [address] };
 const udp = { containers: [{ name: 'app', ports: [{ containerPort: 7400, protocol: 'UDP' }] }] };
 const init = (restartPolicy: string | undefined, state: string): object => {
@@ -139,7 +139,7 @@ test.each([
   ['an old pod with the IP of this pod', [pod(ip), pod(undefined, { name: hostname() })], {}],
 ])('the address list for %s', async (_what, items, answer) => {
   await mockApi(pods(...items));
-  expect(await list()).toMatchObject({ list: [], extra: [], stopped: [], ...answer });
+  expect(await list()).toMatchObject({ list: [], extra: [], podFacts: { stopped: [] }, ...answer });
 });
 
 const now = new Date().toISOString();

@@ -9,7 +9,8 @@ function judge(own: Partial<Pod>, others: readonly Partial<Pod>[], wall = 110_00
     const name = at === 0 ? 'own' : `other-${at}`;
     return { name, addresses: [name], container: 'running', startedAt: 100_000, ...fields };
   });
-  return evaluatePods(pods, { pod: pods[0], startedAt: 100_900, wall });
+  const { list, podFacts } = evaluatePods(pods, { pod: pods[0], startedAt: 100_900, wall });
+  return { list, ...podFacts };
 }
 
 test.each([

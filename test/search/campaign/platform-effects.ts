@@ -180,7 +180,9 @@ export class PlatformEffects {
         throw error;
       });
       life.answeredAt = world.nowMs;
-      life.awaitsStatus = answer.stopped?.some((it) => it.startsWith(`${host.instance?.ip}:`));
+      life.awaitsStatus = answer.podFacts?.stopped.some((it) =>
+        it.startsWith(`${host.instance?.ip}:`),
+      );
       // A peer keeps a list until the next one comes, also through a pause or an outage.
       for (const address of [...last, ...answer.list]) {
         this.#listedAt.set(address.replace(/:\d+$/, ''), world.nowMs);

@@ -177,15 +177,15 @@ A bootstrapping peer dials the pods without the port a few at a time, and waits 
     ...parseMutant(`followers-strain-the-api: check lists-of-many-pods, rules 13.18
 Each pod without a quorum fetches all pods every 5 s.
 @ src/protocol/discovery/platform.ts
-- followersLookUp: false, votesUnlisted
-+ followersLookUp: true, votesUnlisted`),
+- followersLookUp: false, listsPods
++ followersLookUp: true, listsPods`),
   },
   {
     wrong: /^(?![\s\S]*none; address: null)/,
     ...parseMutant(`workers-strain-the-api: check lists-of-many-pods, rules 13.18
 Each pod without the port keeps fetching all pods for as long as it runs.
 @ src/protocol/discovery/discovery.ts
-- addresses.length > 0 && !this.answer.lacksPort
+- addresses.length > 0 && !this.podFacts.lacksPort
 + addresses.length > 0`),
   },
   {
@@ -208,17 +208,17 @@ A pod causes split brain by ignoring an old pod that has no declared port and re
     wrong: /address: c/,
     ...parseMutant(`shared-list-gives-a-vote: check move-to-kubernetes, rules 13.18
 A pod that the API has not listed takes its address from a different peer's list.
-@ src/protocol/discovery/discovery.ts
-- this.contacts.list.includes(address)
-+ this.contacts.lists(address, now)`),
+@ src/protocol/discovery/pod-listing.ts
+- Contacts): boolean { return contacts.list.includes(address);
++ Contacts, now: number): boolean { return contacts.lists(address, now);`),
   },
   {
     wrong: /^unknown\nunknown/m,
     ...parseMutant(`last-voter-awaits-a-deleted-pod: check kubernetes, rules 13.18
 The last voter waits for a deleted pod's address, which delays a Recreate deployment by 5 s.
-@ src/protocol/discovery/discovery.ts
-- it.listedAt === Infinity
-+ true`),
+@ src/protocol/discovery/pod-listing.ts
+- return listedAt === Infinity
++ return listedAt <= Infinity`),
   },
   {
     wrong: /c loses its lock/,

@@ -20,7 +20,7 @@ A pod that is not listed yet counts a dead pod's entry with its address as its o
   'k8s-removed-label': `
 every-list-is-safe: check model-checker, rules 13.22
 A list that shows only other pods counts like an empty list.
-@ src/protocol/discovery/listing.ts
+@ src/protocol/discovery/pod-listing.ts
 - listed.length === 0
 + listed.length >= 0`,
 
@@ -34,20 +34,20 @@ A voter lists the pods only every 2 s, even if its lease is no longer than that.
   'k8s-firewall': `
 deadline-follows-the-response: check model-checker, rules 13.22
 The safe moment is the arrival of a list, and not the start of its lookup.
-@ src/protocol/discovery/listing.ts
+@ src/protocol/discovery/pod-listing.ts
 - Math.max(this.#safeAt, askedAt)
 + Math.max(this.#safeAt, own.now)
 
 voter-is-safe-with-a-quorum: check model-checker, rules 13.22
 An unlisted voter's own quorum postpones its deadline.
-@ src/protocol/discovery/listing.ts
+@ src/protocol/discovery/pod-listing.ts
 - own.hasQuorum && !isVoter
 + own.hasQuorum`,
 
   'k8s-unlabeled-member': `
 pod-deadline-is-late: check model-checker, rules 13.22
 An unlisted pod resigns 1 s after its deadline.
-@ src/protocol/discovery/listing.ts
+@ src/protocol/discovery/pod-listing.ts
 - lastAt = this.#safeAt
 + lastAt = 1_000 + this.#safeAt`,
 
@@ -74,7 +74,7 @@ A voter keeps its vote although its pod is reported as stopped.
   'dns-never-listed': `
 name-deadline-is-late: check model-checker, rules 13.22
 A voter that was never listed resigns just after its deadline.
-@ src/protocol/discovery/listing.ts
+@ src/protocol/discovery/name-listing.ts
 - this.#safeAt + this.#delayMs
 + this.#safeAt + this.#delayMs + 1`,
 };
