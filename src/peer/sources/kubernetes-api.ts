@@ -5,6 +5,7 @@ import { ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
+import { gunzipSync } from 'node:zlib';
 import type { HostedPod } from '../../protocol/discovery/own-pod.ts';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../api/words.ts';
@@ -26,7 +27,7 @@ export interface PodQuery extends KubernetesSource {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Enough for 2,000 pods of 16 kB each. */
+/** Enough for 2,000 pods of 16 kB each. It applies both before and after decompression. */
 const responseBytesMax = 32_000_000;
 
 /** A busy API server queues a request for up to 15 s, and a retry would be queued again. */
@@ -78,7 +79,12 @@ function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMes
   });
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods?${search}`;
   const authorization = `Bearer ${token}`;
-  const headers = { accept: 'application/json', authorization, 'user-agent': 'lockmesh' };
+  const headers = {
+    accept: 'application/json',
+    'accept-encoding': 'gzip',
+    authorization,
+    'user-agent': 'lockmesh',
+  };
   return new Promise((resolve, reject) => {
     // Avoid `https.get`, which global-agent patches to substitute its own proxy agent.
     const options = { agent, headers, host, path, port, protocol: 'https:', signal };
@@ -93,23 +99,38 @@ function send(query: PodQuery, agent: Agent, token: string): Promise<IncomingMes
 }
 
 async function read(query: PodQuery, response: IncomingMessage) {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  let body: unknown;
+  const status = response.statusCode;
   try {
-    for await (const chunk of response) {
-      bytes += chunk.length;
-      if (bytes > responseBytesMax) break;
-      chunks.push(chunk);
-    }
-    if (bytes <= responseBytesMax) body = JSON.parse(Buffer.concat(chunks).toString());
+    const bytes = await readBody(response);
+    if (bytes !== null) return { status, body: JSON.parse(bytes.toString()) as unknown };
   } catch {
     // The body is truncated or is not JSON. Discard the error, because it would quote the body, and
     // pod specs may contain secrets.
+    return { status, body: undefined };
   }
-  if (bytes <= responseBytesMax) return { status: response.statusCode, body };
   const what = `sent more than ${responseBytesMax / 1e6} MB`;
   throw fault(query, what, "Narrow the selector to this service's pods");
+}
+
+/** Returns the decompressed body, or `null` if it is too large. */
+async function readBody(response: IncomingMessage): Promise<Buffer | null> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response) {
+    length += chunk.length;
+    if (length > responseBytesMax) return null;
+    chunks.push(chunk);
+  }
+  const bytes = Buffer.concat(chunks);
+  if (response.headers['content-encoding']?.toLowerCase() !== 'gzip') return bytes;
+  try {
+    // The asynchronous functions would wait for a busy thread pool, and a voter must notice a
+    // removed label in time (rule 13.22).
+    return gunzipSync(bytes, { maxOutputLength: responseBytesMax });
+  } catch (error) {
+    if (isRecord(error) && error.code === 'ERR_BUFFER_TOO_LARGE') return null;
+    throw error;
+  }
 }
 
 const proxyFix = 'Check the API server and any proxy in front of it';

@@ -5,6 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { globalAgent } from 'node:https';
 import { hostname, networkInterfaces } from 'node:os';
 import { inspect } from 'node:util';
+import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
 import {
@@ -221,6 +222,17 @@ const empty = { kind: 'PodList', metadata: {}, items: [] };
 const partial = /did not return a complete list of pods\. Check/;
 const cutOff: Reply = (to) => to.write(JSON.stringify(empty), () => to.destroy());
 
+function gzipped(text: string, end?: number): Reply {
+  const headers = { 'content-encoding': 'gzip' };
+  return (to) => to.writeHead(200, headers).end(gzipSync(text).subarray(0, end));
+}
+
+test('the pod list is requested with gzip, and decompressed', async () => {
+  const { requests } = await mockApi(gzipped(JSON.stringify({ ...empty, items: [pod(ip)] })));
+  expect((await list()).list).toEqual([address]);
+  expect(requests[0]?.headers['accept-encoding']).toBe('gzip');
+});
+
 test.each<[string, Reply, RegExp]>([
   ['an invalid selector', json({ message: 'a\nb' }, 400), /400 \(a.+b\)\. Correct the selector/],
   ['an expired token', json({ message: `bad ${token}` }, 401), /401.*expired.*replace the pod/],
@@ -236,6 +248,8 @@ test.each<[string, Reply, RegExp]>([
   ['a non-JSON response', (to) => to.end(token), partial],
   ['a truncated response', cutOff, partial],
   ['a huge response', (to) => to.write(Buffer.alloc(33e6, ' ')), /32 MB\. Narrow the selector/],
+  ['a response that is huge once decompressed', gzipped(' '.repeat(33e6)), /32 MB\. Narrow/],
+  ['a truncated gzip stream', gzipped(JSON.stringify(empty), -4), partial],
   ['a hang-up', (to) => to.destroy(), /ECONNRESET.*network policy/],
 ])('%s is a failure with a suggested fix', async (_what, reply, words) => {
   await mockApi(reply);
