@@ -22,6 +22,9 @@
  *         [portless]                a has no address
  *         [two]                     a has the addresses a and a6
  *         [advertise=b]             a advertises b's address
+ *         [nat=b]                   a's peer notes seem to come from b's address
+ *         [delay=1000]              a has its own discoveryDelay
+ *         [command]                 a is `lockmesh run`
  *         [old]                     a runs 0.1.0 (4c293409)
  *         [dns]                     a's discovery source is a DNS name
  *         [foreign]                 a and the peers without this option reject each other
@@ -60,7 +63,12 @@ import type {
 } from '../../src/protocol/discovery/own-state.ts';
 import { kubernetes, network, singleHost } from '../../src/protocol/discovery/platform.ts';
 import { noPods } from '../../src/protocol/discovery/pod-facts.ts';
-import type { BootstrappedMesh, Report, Result } from '../../src/protocol/discovery/report.ts';
+import type {
+  BootstrappedMesh,
+  LinkedNote,
+  Report,
+  Result,
+} from '../../src/protocol/discovery/report.ts';
 import { peerId, stamp } from '../../src/protocol/model/ids.ts';
 
 interface Peer {
@@ -70,6 +78,8 @@ interface Peer {
   readonly isOld: boolean;
   readonly isWorker: boolean;
   readonly isForeign: boolean;
+  readonly isCommand: boolean;
+  readonly natAddress: string | undefined;
   readonly lookUps: number[];
   fails?: boolean;
   isLeaving?: boolean;
@@ -119,6 +129,12 @@ function offerOf({ discovery, id }: Peer): string {
 
 function handoffOf({ discovery: { successorsLinkedBy: at }, id }: Peer): string {
   return `${id} may choose ${at === Infinity ? 'any peer' : `peers linked by ${at / 1_000} s`}`;
+}
+
+function noteOf(sender: Peer, receiver: LinkedNote | null): LinkedNote {
+  const { discovery, isCommand, isOld, natAddress } = sender;
+  const address = natAddress ?? discovery.address;
+  return isOld ? { address } : { address, isCommand, ...discovery.noteFor(receiver) };
 }
 
 class Player {
@@ -198,17 +214,21 @@ class Player {
   }
 
   #start(id: string, clock: number, marks: readonly string[]): void {
-    const advertise = marks.find((mark) => mark.startsWith('advertise='))?.split('=')[1];
+    const markOf = (name: string) => marks.find((it) => it.startsWith(`${name}=`))?.split('=')[1];
+    const advertise = markOf('advertise');
+    const delayMs = Number(markOf('delay') ?? this.#source.delayMs);
     const all = marks.includes('two') ? [id, `${id}6`] : [advertise ?? id];
     const own = { id: peerId(id), startedAt: this.#now, leaseMs, advertise };
     const source = marks.includes('dns') ? network : this.#source.platform;
     const platform = marks.includes('old') ? { ...source, carriesLocks: false } : source;
-    const discovery = new Discovery({ ...own, ...this.#source, platform }, this.#now);
+    const discovery = new Discovery({ ...own, delayMs, platform }, this.#now);
     const state = {
       addresses: marks.includes('portless') ? [] : all,
       isOld: marks.includes('old'),
       isWorker: marks.includes('worker'),
       isForeign: marks.includes('foreign'),
+      isCommand: marks.includes('command'),
+      natAddress: markOf('nat'),
       lookUps: [],
       mesh: null,
       list: null,
@@ -353,7 +373,9 @@ class Player {
     const ids = new Set(linked.map((it) => it.id));
     const phase = peer.isLeaving ? 'leaving' : 'open';
     const linkedIds = new Set([...ids].filter((id) => id !== peer.id));
-    return { ...times, ...own, phase, linked: ids, linkedIds };
+    const others = linked.filter((it) => it !== peer && mesh !== null);
+    const linkedNotes = others.map((it) => noteOf(it, noteOf(peer, null)));
+    return { ...times, ...own, phase, linked: ids, linkedIds, linkedNotes };
   }
 
   #print({ id }: Peer, what: string): void {

@@ -31,6 +31,7 @@ function stateAt(now: number): OwnState {
     phase: 'open',
     linked: new Set(),
     linkedIds: new Set(),
+    linkedNotes: [],
     gathered: [],
   };
 }

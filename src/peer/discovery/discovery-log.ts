@@ -101,7 +101,8 @@ export class DiscoveryLog {
       this.#source.kind === 'kubernetes'
         ? "If this is not intended, check the pod's labels, and that containerPort is declared " +
           'on the container that runs the peer.'
-        : 'If new instances take longer than discoveryDelay to be listed, increase that option.';
+        : 'If new instances take longer than discoveryDelay to be listed, increase that option. ' +
+          'A higher value applies once the listed instances have it too.';
     const message =
       `This peer is giving up its vote because discovery (${describeSource(this.#source)}) does ` +
       'not list it, so new instances cannot find it. It can still acquire locks, and can vote ' +

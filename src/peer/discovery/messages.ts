@@ -200,4 +200,7 @@ const isNote = objectOf<Note & Sender>({
   ageMs: orAbsent(isAmount),
   takeoverMs: orAbsent(within(0, 3.6e6)),
   settledEpoch: orAbsent(isCount),
+  isListed: orAbsent(isFlag),
+  delayMs: orAbsent(isAmount),
+  listedAddress: orAbsent(isAddress),
 });

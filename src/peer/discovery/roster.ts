@@ -29,13 +29,22 @@ import { Takeovers } from './takeovers.ts';
 
 export type DiscoveryContext = PeerContext & { readonly settings: ResolvedDiscovery };
 
-type DiscoveryView = Pick<Discovery, 'offersUnlistedAddress' | 'podFacts' | 'successorsLinkedBy'>;
+type DiscoveryView = Pick<
+  Discovery,
+  | 'isListed'
+  | 'isPeerListed'
+  | 'noteFor'
+  | 'offersUnlistedAddress'
+  | 'podFacts'
+  | 'successorsLinkedBy'
+>;
 
 interface Linked {
   readonly linkedAtMs: number;
   /** Upper bound on the peer's start time, on this peer's monotonic clock. */
   startedAtMs: number;
   note: Note | null;
+  wasVoter: boolean;
   /** The variable fields of the last note sent to the peer, joined for comparison. */
   sent: string;
 }
@@ -93,7 +102,6 @@ export class Roster {
   /** Address at which this peer offers to vote. */
   #address: string | null = null;
   #terminating: ReadonlySet<string | null> = new Set();
-  #successorsLinkedBy = Infinity;
   /** The current epoch if this peer is a voter and considers the mesh settled, and otherwise 0. */
   #settledEpoch = 0;
   #proposal: MeshOptions | null = null;
@@ -120,6 +128,10 @@ export class Roster {
   /** IDs of the linked peers, by address. */
   get peers(): ReadonlyMap<string | null | undefined, PeerId> {
     return new Map([...this.#linked].map(([id, { note }]) => [note?.address, id]));
+  }
+
+  get notes(): readonly Note[] {
+    return [...this.#linked.values()].map(({ note }) => note).filter((note) => note !== null);
   }
 
   get exitedVoters(): readonly PeerId[] {
@@ -152,7 +164,13 @@ export class Roster {
 
   onLinkUp(peer: PeerId): void {
     const now = this.#context.runtime.monotonic();
-    this.#linked.set(peer, { linkedAtMs: now, startedAtMs: now, note: null, sent: '' });
+    this.#linked.set(peer, {
+      linkedAtMs: now,
+      startedAtMs: now,
+      note: null,
+      wasVoter: false,
+      sent: '',
+    });
     this.#takeovers.onLinkUp(peer);
   }
 
@@ -180,7 +198,6 @@ export class Roster {
     const links = new Map(core.driver.linkStatus().map((link) => [link.peer, link]));
     this.#address = own.address;
     this.#terminating = new Set(discovery.podFacts.terminating);
-    this.#successorsLinkedBy = discovery.successorsLinkedBy;
     this.#updatePeers(links);
     this.#updateVotes(links, now);
     this.wakeAt = Math.min(...[this.#retryAt, this.#stuckAtMs].filter((at) => at > now));
@@ -188,7 +205,7 @@ export class Roster {
     this.#reviewFailures(isVoter, now);
     this.#openedAtMs = isVoter ? Math.min(this.#openedAtMs, now) : Infinity;
     if (this.#mayAddVotersAtMs > now) this.wakeAt = Math.min(this.wakeAt, this.#mayAddVotersAtMs);
-    const electorate = isVoter && target === null ? this.#electorate(own, links) : null;
+    const electorate = isVoter && target === null ? this.#electorate(own, links, discovery) : null;
     if (electorate !== null) this.hasTwoCandidates = hasTwoCandidates(electorate);
     else if (!isVoter) this.hasTwoCandidates = false;
     this.#settledEpoch = electorate && isSettled(electorate) ? epoch : 0;
@@ -196,7 +213,7 @@ export class Roster {
     // Delay the first note, for a limited time, until discovery lists this peer. Voters count a
     // peer only after that note, so `ready()` is delayed too (rule 13.18).
     if (!discovery.offersUnlistedAddress && this.#awaitsListing(own)) return;
-    this.#sendNotes(this.#drainingIfTerminating(own));
+    this.#sendNotes(this.#drainingIfTerminating(own), discovery);
   }
 
   /** Returns the time at which this closing peer may leave. Call `review` first. */
@@ -235,6 +252,7 @@ export class Roster {
     const knowsAll = epoch === 1 || !this.#context.settings.platform.hasUnlistedPeers;
     const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
     this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
+    for (const [id, linked] of this.#linked) linked.wasVoter ||= configuration.voters.includes(id);
     const isSelfOrLinked = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
     const isBlocked =
       target !== null && target.voters.filter(isSelfOrLinked).length < target.quorum;
@@ -278,7 +296,7 @@ export class Roster {
     return address === null && phase === 'open' && ageMs < delayMs + listingMs;
   }
 
-  #sendNotes(own: Note & Sender): void {
+  #sendNotes(own: Note & Sender, discovery: DiscoveryView): void {
     const { voters } = this.#context.mesh;
     const { address, phase, port, takeoverMs, wish, zone } = own;
     const common = [address, port, phase, takeoverMs, zone, ...Object.values(wish)].join();
@@ -290,10 +308,11 @@ export class Roster {
       // Report a settled mesh to a peer only after receiving its note. Until then, this voter has
       // not counted that peer (rule 13.11).
       const settledEpoch = linked.note === null ? 0 : this.#settledEpoch;
-      const fields = `${common} ${dismisses} ${settledEpoch}`;
+      const listing = discovery.noteFor(linked.note);
+      const fields = `${common} ${dismisses} ${settledEpoch} ${Object.values(listing)}`;
       if (fields === linked.sent) continue;
       linked.sent = fields;
-      const note = encodeMessage({ ...own, dismisses, settledEpoch });
+      const note = encodeMessage({ ...own, ...listing, dismisses, settledEpoch });
       this.#context.core.driver.links.send(peer, note);
     }
   }
@@ -321,7 +340,11 @@ export class Roster {
     return isDeleted ? { ...note, phase: 'draining' } : note;
   }
 
-  #electorate(own: Note, links: ReadonlyMap<PeerId, LinkStatus>): Electorate {
+  #electorate(
+    own: Note,
+    links: ReadonlyMap<PeerId, LinkStatus>,
+    discovery: DiscoveryView,
+  ): Electorate {
     const { mesh, runtime } = this.#context;
     const { configuration } = mesh.state;
     const now = runtime.monotonic();
@@ -335,10 +358,11 @@ export class Roster {
       return { ...voter, link: this.#linkOf(links.get(id), note !== null, now), note };
     });
     const mayGrow = now >= this.#mayAddVotersAtMs;
-    const members = [...this.#linked].flatMap(([id, { linkedAtMs, note, startedAtMs }]) => {
+    const members = [...this.#linked].flatMap(([id, linked]) => {
+      const { linkedAtMs, note, startedAtMs, wasVoter } = linked;
       if (note === null || configuration.voters.includes(id)) return [];
       // An unlisted voter must not pass its vote to a peer that a rival may overlook (rule 13.22).
-      if (linkedAtMs > this.#successorsLinkedBy) return [];
+      if (linkedAtMs > discovery.successorsLinkedBy) return [];
       // A `lockmesh run` process is proven only after a lease, even in single-host mode, so that
       // killing two such commands does not destroy a service's mesh (rule 13.10).
       const leases = note.isCommand ? 1 : this.#context.settings.platform.probationLeases;
@@ -346,11 +370,13 @@ export class Roster {
       return {
         id,
         note: this.#drainingIfTerminating(note),
+        isListed: discovery.isPeerListed(note),
+        wasVoter,
         isProven,
         isUnreachable: this.#failures.has(id),
       };
     });
-    return { self: own.id, configuration, voters, members };
+    return { self: own.id, isListed: discovery.isListed, configuration, voters, members };
   }
 
   /**

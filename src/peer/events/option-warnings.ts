@@ -61,8 +61,9 @@ const swarmWarning: PeerWarning = {
   message:
     'The "discover" option looks like a Docker Swarm name (tasks.SERVICE). Swarm removes ' +
     'unreachable tasks from DNS, so a single network partition can cause split brain, where ' +
-    'two peers hold the same lock. Multi-node Swarm is not supported. Pin all tasks to one ' +
-    'node, and set "discover" to a directory on a named volume. See docs/single-host.md.',
+    'two peers hold the same lock. Multi-node Swarm is not supported with DNS discovery. Pin all ' +
+    'tasks to one node, and set "discover" to a directory on a named volume. ' +
+    'See docs/single-host.md.',
 };
 
 /** Returns whether `optionsFromEnv` would split or trim this string. */

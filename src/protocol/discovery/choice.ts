@@ -25,6 +25,9 @@ export interface Member {
    * long.
    */
   readonly isProven: boolean;
+  readonly isListed: boolean;
+  /** Whether the member has had a vote while it was linked to this peer. */
+  readonly wasVoter: boolean;
   /** Whether the member failed its latest address test. */
   readonly isUnreachable: boolean;
   readonly note: Note;
@@ -32,6 +35,8 @@ export interface Member {
 
 export interface Electorate {
   readonly self: PeerId;
+  /** Whether this peer is listed. */
+  readonly isListed: boolean;
   readonly configuration: Configuration;
   /** The voters, in configuration order. */
   readonly voters: readonly Voter[];
@@ -63,13 +68,17 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
 
 /**
  * Returns whether the mesh has the voters that it should have, and all are linked (rule 13.11). An
- * unproven or unreachable member counts as a candidate too, because it may qualify soon.
+ * unproven or unreachable member counts as a candidate too, because it may qualify soon. But no
+ * peer waits until a member is listed, because a batch program never will be.
  */
 export function isSettled(electorate: Electorate): boolean {
   const { members, voters } = electorate;
   if (!isSame(chooseVoters(electorate, 'open'), voters)) return false;
   const spare = members.filter((it) => isCandidate(it.note, 'open') && !isUnprovenCommand(it));
-  const isComplete = voters.length >= manyVoters || voters.length + spare.length < manyVoters;
+  const isComplete =
+    voters.length >= manyVoters ||
+    voters.length + spare.length < manyVoters ||
+    awaitsListing(electorate, chooseUpTo(manyVoters, electorate, 'open'));
   return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
 }
 
@@ -91,7 +100,30 @@ export function hasTwoCandidates({ members, voters }: Electorate): boolean {
   return instances.length === 2;
 }
 
-function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): readonly Chosen[] {
+function chooseVoters(electorate: Electorate, phase: Note['phase']): readonly Chosen[] {
+  const chosen = chooseUpTo(phase === 'open' ? manyVoters : 1, electorate, phase);
+  return awaitsListing(electorate, chosen) ? chooseUpTo(1, electorate, phase) : chosen;
+}
+
+/**
+ * Returns whether the mesh may not grow to these voters yet. Unlisted peers must not gain a quorum,
+ * with which they could keep granting locks while the service bootstraps a new mesh (rule 13.22).
+ *
+ * A member that has already had a vote counts as listed. A rolling update of two instances shrinks
+ * and regrows the mesh at each step, and without `close()`, it keeps its locks only if it regrows.
+ */
+function awaitsListing(electorate: Electorate, chosen: readonly Chosen[]): boolean {
+  const { isListed, members, voters } = electorate;
+  if (chosen.length <= voters.length) return false;
+  const unlisted = members.filter((it) => chosen.includes(it) && !it.isListed && !it.wasVoter);
+  return !isListed || unlisted.length > 1;
+}
+
+function chooseUpTo(
+  sizeMax: number,
+  { members, voters }: Electorate,
+  phase: Note['phase'],
+): readonly Chosen[] {
   const staying = voters.filter(({ link, note }) => {
     // An unlisted pod is about to resign, so even a draining peer is a better voter (rule 13.22).
     if (note?.phase === 'draining' && note.address === null) return false;
@@ -99,29 +131,48 @@ function chooseVoters({ members, voters }: Electorate, phase: Note['phase']): re
   });
   const spare = members.filter((it) => isCandidate(it.note, phase) && !it.isUnreachable);
   // Growing needs a proven member, so that two instances that crash early cannot form a quorum.
-  const mayBeMany = phase === 'open' && (voters.length > 1 || spare.some((it) => it.isProven));
+  const mayBeMany = voters.length > 1 || spare.some((it) => it.isProven);
   const lasting = spare.filter((it) => !isUnprovenCommand(it));
-  const size = mayBeMany && staying.length + lasting.length >= manyVoters ? manyVoters : 1;
+  const size = mayBeMany && staying.length + lasting.length >= manyVoters ? sizeMax : 1;
   const linked = staying.filter(({ link }) => link === 'up').sort(byPeerAge);
   // An unresponsive voter stays linked for a lease, and must not get the only vote (rule 13.10).
   linked.sort((one, other) => Number(one.isUnreachable) - Number(other.isUnreachable));
   const chosen: Chosen[] = size === 1 ? linked.slice(0, 1) : staying;
-  // Prefer proven peers, then those in an unused zone or on an unused machine, then the oldest.
-  const rank = (it: Member): number => 3 * Number(!it.isProven) + closeness(it, chosen);
-  const takeBest = (): Member | undefined =>
-    spare.sort((one, other) => rank(one) - rank(other) || byPeerAge(one, other)).shift();
   while (chosen.length < size) {
-    const best = takeBest();
+    const best = bestAddition(spare, chosen, voters.length === 1);
     if (best === undefined) break;
     chosen.push(best);
   }
-  if (!isSame(chosen, voters) || linked.length < size) return chosen;
-  // Replace a healthy voter only with a proven peer in an unused zone or on an unused machine.
-  const worst = Math.max(...linked.map((voter) => closeness(voter, chosen)));
-  const crowded = linked.findLast((voter) => closeness(voter, chosen) === worst);
-  const best = takeBest();
-  if (best === undefined || rank(best) >= worst) return chosen;
-  return chosen.map((voter) => (voter === crowded ? best : voter));
+  const isHealthy = isSame(chosen, voters) && linked.length >= size;
+  return isHealthy ? rebalance(linked, spare) : chosen;
+}
+
+/** Replaces a healthy voter only with a proven, listed peer in an unused zone or machine. */
+function rebalance(oldestFirst: readonly Voter[], spare: readonly Member[]): readonly Chosen[] {
+  const worst = Math.max(...oldestFirst.map((voter) => closeness(voter, oldestFirst)));
+  const crowded = oldestFirst.findLast((voter) => closeness(voter, oldestFirst) === worst);
+  const best = bestAddition(spare, oldestFirst, true);
+  const isBetter = best?.isProven && best.isListed && closeness(best, oldestFirst) < worst;
+  return oldestFirst.map((voter) => (isBetter && voter === crowded ? best : voter));
+}
+
+/**
+ * Prefers proven peers, then those in an unused zone or on an unused machine, then the oldest.
+ *
+ * @param prefersListed whether being listed matters more than the zone. It does not when one of
+ *   three voters is replaced, because the new instances of a deploy are listed in any order.
+ */
+function bestAddition(
+  spare: readonly Member[],
+  chosen: readonly Chosen[],
+  prefersListed: boolean,
+): Member | undefined {
+  const byPreference = (one: Member, other: Member): number =>
+    Number(other.isProven) - Number(one.isProven) ||
+    (prefersListed ? Number(other.isListed) - Number(one.isListed) : 0) ||
+    closeness(one, chosen) - closeness(other, chosen) ||
+    byPeerAge(one, other);
+  return spare.filter((it) => !chosen.includes(it)).sort(byPreference)[0];
 }
 
 /** Returns the options that more than half of these voters request, if any. */

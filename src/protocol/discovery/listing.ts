@@ -16,6 +16,7 @@ import type { Contact, Contacts } from './contacts.ts';
 import type { LookUps } from './look-ups.ts';
 import type { LookUpResult, OwnState } from './own-state.ts';
 import { pollMs } from './platform.ts';
+import type { ListingNote } from './report.ts';
 
 /** Time for a handoff, which takes milliseconds on a healthy network. */
 export const handoffMs = 1_000;
@@ -49,6 +50,8 @@ export interface Listing {
   readonly offersUnlistedAddress: boolean;
   /** Whether an operator has unlisted this peer, and may list it again at any time. */
   readonly wasRemoved: boolean;
+  /** What this peer tells its linked peers, or `null` if only listed peers offer an address. */
+  readonly note: ListingNote | null;
   /** Returns whether one of this peer's addresses counts as listed. */
   lists(address: string, contacts: Contacts, now: number): boolean;
   /** Given the listed address as `known`, returns the addresses that this peer may offer. */

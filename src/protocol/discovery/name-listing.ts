@@ -11,36 +11,46 @@ import {
   type OwnList,
 } from './listing.ts';
 import type { DiscoveryOptions, OwnState } from './own-state.ts';
+import type { ListingNote } from './report.ts';
 
 /** Time for a platform to publish an address and for the next lookup, on top of a DNS cache. */
 const publishMs = 3_000;
 
 /**
  * With DNS or a function, a result may be old or truncated, so a missing address proves nothing.
- * Only a peer that has never seen itself in a list counts as unlisted.
+ * Only a peer that no list has ever contained counts as unlisted.
  */
 export class NameListing implements Listing {
-  unlistedAt: number;
   /** Whether a lookup result from after `#publishedAt` has omitted this peer. */
   isConfirmed = false;
-  resignAt = Infinity;
-  successorsLinkedBy = Infinity;
+  resignAt: number = Infinity;
+  successorsLinkedBy: number = Infinity;
   seeksSince: number;
   readonly offersUnlistedAddress = true;
   readonly wasRemoved = false;
-  readonly #delayMs: number;
-  /** Time by which an ordinary instance has appeared in every DNS cache. */
-  readonly #publishedAt: number;
+  readonly #options: DiscoveryOptions;
+  readonly #createdAt: number;
+  #isListed = false;
+  /** The `discoveryDelay` of the listed instances, or `null` until one has reported it. */
+  #serviceDelayMs: number | null = null;
   #safeAt: number;
 
-  constructor({ delayMs, platform }: DiscoveryOptions, now: number) {
-    this.#delayMs = delayMs;
-    this.#publishedAt = now + delayMs + publishMs;
+  constructor(options: DiscoveryOptions, now: number) {
+    this.#options = options;
+    this.#createdAt = now;
     this.#safeAt = now;
     this.seeksSince = now;
-    // A peer that gets a vote as soon as it starts needs time to hand it off before its deadline.
-    this.unlistedAt = now + delayMs - handoffMs;
-    if (!platform.hasUnlistedPeers) this.#onListed();
+    if (!options.platform.hasUnlistedPeers) this.#onListed();
+  }
+
+  /** A peer that gets a vote as soon as it starts needs time to hand it off before its deadline. */
+  get unlistedAt(): number {
+    return this.#isListed ? Infinity : this.#createdAt + this.#delayMs - handoffMs;
+  }
+
+  get note(): ListingNote | null {
+    const { delayMs, platform } = this.#options;
+    return platform.hasUnlistedPeers ? { isListed: this.#isListed, delayMs } : null;
   }
 
   lists(address: string, contacts: Contacts, now: number): boolean {
@@ -67,8 +77,8 @@ export class NameListing implements Listing {
 
   review(view: ListingView): void {
     const { contacts, isListed, isVoter, leaseMs, lookUps, own } = view;
-    if (isListed) this.#onListed();
-    if (this.unlistedAt === Infinity) return;
+    if (this.#isListed) return;
+    if (isListed || isListedByVoter(own)) return this.#onListed();
     // Unlisted voters can gain a quorum only through a change that a listed voter accepts. That
     // voter has a quorum at the time, which restarts every rival's wait (rule 13.5).
     const isSafe = needsListedVoter(own, contacts.list);
@@ -76,6 +86,8 @@ export class NameListing implements Listing {
     // If the list omits the voters, it may be outdated, so restart the backoff of the lookups.
     if (!isSafe) this.seeksSince = Math.max(this.seeksSince, this.#safeAt);
     const isExposed = isVoter && !isSafe;
+    // A running deadline must not jump into the past, which would leave no time for a handoff.
+    if (!isExposed) this.#learnServiceDelay(own);
     // The rival waits for the delay, and then for a lease in which the members' locks expire.
     // DNS caches often keep a result for exactly the default delay, so use part of that lease if
     // there are no members.
@@ -89,10 +101,43 @@ export class NameListing implements Listing {
     this.successorsLinkedBy = restrictsHandoff ? this.#safeAt : Infinity;
   }
 
+  /**
+   * Only listed instances count, because only they become rivals. If they differ, the longest delay
+   * counts, so that a listed script with a short delay cannot make new instances resign.
+   */
+  #learnServiceDelay({ linkedNotes, now }: OwnState): void {
+    const instances = linkedNotes.filter(({ isCommand, isListed }) => isListed && !isCommand);
+    const delays = instances.flatMap(({ delayMs }) => delayMs ?? []);
+    if (delays.length === 0) return;
+    // During a deploy, such a script may be the last listed peer that a new instance sees.
+    const isNew = now < this.#createdAt + this.#options.delayMs + publishMs;
+    if (isNew) delays.push(this.#serviceDelayMs ?? 0);
+    this.#serviceDelayMs = Math.max(...delays);
+  }
+
   #onListed(): void {
-    this.unlistedAt = Infinity;
+    this.#isListed = true;
+    this.#serviceDelayMs = null;
     this.resignAt = Infinity;
     this.successorsLinkedBy = Infinity;
     this.#safeAt = Infinity;
   }
+
+  /** A rival waits only for the service's delay, whatever delay this peer was given. */
+  get #delayMs(): number {
+    return Math.min(this.#options.delayMs, this.#serviceDelayMs ?? Infinity);
+  }
+
+  /** Time by which an ordinary instance has appeared in every DNS cache. */
+  get #publishedAt(): number {
+    return this.#createdAt + this.#delayMs + publishMs;
+  }
+}
+
+/**
+ * A function may return only the other instances, so a voter's list counts too. The address must be
+ * this peer's own, because behind NAT, a voter may take it for a listed instance.
+ */
+function isListedByVoter({ addresses, linkedNotes }: OwnState): boolean {
+  return linkedNotes.some(({ listedAddress = '' }) => addresses.includes(listedAddress));
 }

@@ -6,7 +6,7 @@ import type { PeerId, Stamp } from '../model/ids.ts';
 import type { Open, SurvivorEnded } from '../model/input.ts';
 import type { Platform } from './platform.ts';
 import type { PodFacts } from './pod-facts.ts';
-import type { BootstrappedMesh, Note, Report, Result } from './report.ts';
+import type { BootstrappedMesh, LinkedNote, Note, Report, Result } from './report.ts';
 
 export interface DiscoveryOptions {
   readonly id: PeerId;
@@ -45,6 +45,7 @@ export interface OwnState {
   /** The addresses of the linked peers. */
   readonly linked: ReadonlySet<string>;
   readonly linkedIds: ReadonlySet<string>;
+  readonly linkedNotes: readonly LinkedNote[];
 }
 
 /** The result of one lookup in the discovery source. */

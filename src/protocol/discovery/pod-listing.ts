@@ -14,13 +14,14 @@ import type { LookUpResult, OwnState } from './own-state.ts';
 
 /** In Kubernetes, each list is current and complete, so a single list shows a removed label. */
 export class PodListing implements Listing {
-  unlistedAt = Infinity;
+  unlistedAt: number = Infinity;
   readonly isConfirmed = true;
-  resignAt = Infinity;
-  successorsLinkedBy = Infinity;
+  resignAt: number = Infinity;
+  successorsLinkedBy: number = Infinity;
   readonly seeksSince: number;
   /** A pod may run long before it is listed. Without a vote, it cannot endanger a bootstrap. */
   readonly offersUnlistedAddress = false;
+  readonly note = null;
   #wasListed = false;
   #safeAt = -Infinity;
   /** Time since which a listed address may have been hiding a rival. */

@@ -20,8 +20,24 @@ export interface Instance {
   readonly address: string | null;
 }
 
+/**
+ * The fields of a peer note that rule 13.22 uses. Only peers with DNS or a function send them, from
+ * 0.6.0 on.
+ */
+export interface ListingNote {
+  /** Whether the sender knows that discovery lists it. */
+  readonly isListed?: boolean | undefined;
+  /** The sender's `discoveryDelay`. */
+  readonly delayMs?: number | undefined;
+  /** The address of an unlisted receiver, if the sender is a voter whose list contains it. */
+  readonly listedAddress?: string | undefined;
+}
+
+/** What discovery reads in the note of a linked peer. */
+export type LinkedNote = ListingNote & Pick<Note, 'address' | 'isCommand'>;
+
 /** A peer note: the metadata that a peer sends on each link, and resends when a field changes. */
-export interface Note extends Instance {
+export interface Note extends Instance, ListingNote {
   readonly zone: string;
   /** The sender's machine, if `zone` comes from the platform (rule 13.20). */
   readonly machine?: string | undefined;

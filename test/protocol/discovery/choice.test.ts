@@ -32,7 +32,10 @@ function peerOf(text: string) {
   };
   const link = (['down', 'gone'] as const).find((it) => marks.includes(it)) ?? ('up' as const);
   const [hasMoved, isUnreachable] = [marks.includes('moved'), marks.includes('busy')];
-  return { id, note, link, hasMoved, isUnreachable, isProven: !marks.includes('new') };
+  const isProven = !marks.includes('new');
+  const isListed = !marks.includes('unlisted');
+  const wasVoter = marks.includes('voted');
+  return { id, note, link, hasMoved, isUnreachable, isProven, isListed, wasVoter };
 }
 
 function peersOf(text: string) {
@@ -47,7 +50,14 @@ function configurationOf(ids: string) {
 
 function electorateOf(voters: string, members: string, self = 'a') {
   const configuration = configurationOf(voters);
-  return { self: peerId(self), configuration, voters: peersOf(voters), members: peersOf(members) };
+  const isListed = peersOf(voters).some((it) => it.id === self && it.isListed);
+  return {
+    self: peerId(self),
+    isListed,
+    configuration,
+    voters: peersOf(voters),
+    members: peersOf(members),
+  };
 }
 
 describe('the first linked voter proposes', () => {
@@ -56,6 +66,19 @@ describe('the first linked voter proposes', () => {
     ['three voters for three peers', 'a', 'b c d', 'a b c'],
     ['nothing while both other peers are unproven', 'a', 'b:new c:new', null],
     ['three voters once one other peer is proven', 'a', 'b:new c:new d', 'a b d'],
+    ['no growth that gives unlisted peers a quorum', 'a', 'b:unlisted c:unlisted', null],
+    ['no growth while it is unlisted itself', 'a:unlisted', 'b c', null],
+    ['one successor if most are unlisted', 'a:leaving', 'b:unlisted c:unlisted d', 'd'],
+    ['listed peers before older unlisted ones', 'a', 'b:unlisted c d', 'a c d'],
+    ['a new instance beside two listed ones', 'a', 'b c:unlisted:new', 'a b c'],
+    ['to regrow in a rolling update of two', 'a', 'b:unlisted:voted c:unlisted', 'a b c'],
+    [
+      'an unlisted replacement for a closing voter',
+      'a b:unlisted c:leaving',
+      'd:unlisted',
+      'a b d',
+    ],
+    ['no move to an unlisted peer in an unused zone', 'a b:zone=a c', 'd:unlisted', null],
     ['nothing for an unproven `lockmesh run`', 'a', 'b c:run:new', null],
     ['three voters with commands that have run for a lease', 'a', 'b:run c:run', 'a b c'],
     ['an unproven command if no other successor exists', 'a:leaving', 'b:run:new', 'b'],
@@ -170,4 +193,9 @@ test.each([
     successor: 'none',
   } as const;
   expect(leavesAt({ ...own, state, linked, epochAt })).toBe(expected);
+});
+
+test('readiness waits until a member is proven, but not until it is listed', () => {
+  expect(isSettled(electorateOf('a', 'b:unlisted:new c:unlisted:new'))).toBe(false);
+  expect(isSettled(electorateOf('a', 'b:unlisted c:unlisted'))).toBe(true);
 });

@@ -20,7 +20,7 @@ const state = {
 
 function ownStateAt(now: number): OwnState {
   const flags = { hasQuorum: false, holdsLocks: false, isHidden: false, gathered: [] };
-  const links = { linked: new Set<string>(), linkedIds: new Set<string>() };
+  const links = { linked: new Set<string>(), linkedIds: new Set<string>(), linkedNotes: [] };
   return {
     now,
     wall: now,

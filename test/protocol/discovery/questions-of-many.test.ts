@@ -29,6 +29,7 @@ function pairsAfter(later: DiscoveryInput): number {
       isHidden: false,
       phase: 'open',
       linkedIds: new Set<string>(),
+      linkedNotes: [],
       linked: new Set(),
     },
   });

@@ -232,7 +232,7 @@ export class DeployedRun extends JudgedRun {
   }
 
   add(zone: number, options: SimAddOptions = {}): SimNode {
-    return this.deployment.add({ ...options, peer: { zone: `zone-${zone}` } });
+    return this.deployment.add({ ...options, peer: { ...options.peer, zone: `zone-${zone}` } });
   }
 
   /** A random voter, or a random member. */

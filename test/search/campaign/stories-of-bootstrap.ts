@@ -127,7 +127,9 @@ async function formerVoterIsListed(run: DeployedRun): Promise<void> {
   deployment.freezeAnswers({ zone: 'zone-2', for: listedAt - run.sim.now });
   deployment.isolate('zone-1', { from: 'zone-2' });
   await run.sim.sleep(listedAt - 12_000 - run.sim.now);
-  const heirs = [start(run, 1, lateMs), start(run, 1, lateMs)] as const;
+  // The mesh grows only if the younger peers find themselves listed. No other zone lists them yet.
+  for (const zone of ['zone-2', 'zone-3']) deployment.freezeAnswers({ zone, for: lateMs });
+  const heirs = [start(run, 1), start(run, 1)] as const;
   await run.until(() => heirs.every(votes), 15);
   cut(run, first, heirs);
   await run.until(() => waitOf(first) !== undefined, 2);

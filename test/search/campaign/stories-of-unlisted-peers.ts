@@ -4,9 +4,10 @@
  * the `unlisted-healthy-` stories, the rule must cost nothing. Times are in seconds.
  */
 
-import type { SimNode } from '../../../src/sim/index.ts';
+import type { SimNode, SimPeerOptions } from '../../../src/sim/index.ts';
 import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
 import type { Instance, Placement } from '../../../src/sim/world/discovery.ts';
+import { omitFromOwnList } from '../../support/own-list.ts';
 import { drainOf } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { confirm, hasQuorum, start, votes } from './stories-of-bootstrap.ts';
@@ -30,8 +31,8 @@ function startBeside(run: DeployedRun, other: SimNode, shares: Placement['shares
 }
 
 /** Starts a pod that the selector does not match, or a program that DNS never lists. */
-async function startBatchProgram(run: DeployedRun): Promise<SimNode> {
-  const node = start(run, 1);
+async function startBatchProgram(run: DeployedRun, peer?: SimPeerOptions): Promise<SimNode> {
+  const node = run.add(1, { boot: 100, lag: 0, peer });
   const { pod } = instanceOf(node);
   if (pod === undefined) run.deployment.unlist(node.id);
   else pod.hasLabel = false;
@@ -175,14 +176,14 @@ async function stopMainContainer(run: DeployedRun, isBusy: boolean): Promise<voi
 }
 
 /** The only listed instance restarts gracefully, and its successor cannot reach a batch program. */
-async function restartBesideBatchProgram(run: DeployedRun): Promise<void> {
+async function restartBesideBatchProgram(run: DeployedRun, peer?: SimPeerOptions): Promise<void> {
   const { deployment, sim } = run;
   const old = run.pick('voter');
-  const batch = await startBatchProgram(run);
+  const batch = await startBatchProgram(run, peer);
   await batch.run(({ peer }) => peer.acquire('first'));
   await run.pass(0, sim.random.pick([1, 45]));
   // A second program has no vote, and keeps its locks for a lease after the voter has resigned.
-  const programs = sim.random.chance(0.5) ? [batch, await startBatchProgram(run)] : [batch];
+  const programs = sim.random.chance(0.5) ? [batch, await startBatchProgram(run, peer)] : [batch];
   deployment.isolate('zone-1', { from: 'zone-5', refuses: sim.random.chance(0.5) });
   await old.stop();
   deployment.kill(old.id, { lag: 0 });
@@ -209,6 +210,41 @@ async function offerVoteToClearedPeer(run: DeployedRun): Promise<void> {
   deployment.isolate('zone-2', { from: 'zone-5' });
   await firstLock(run, rivals, 60);
   await run.pass(5);
+  sim.heal();
+}
+
+/** The site of two new batch programs loses its uplink, and with it DNS. */
+async function cutOffBatchPrograms(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const instance = run.pick('voter');
+  const programs = await Promise.all([startBatchProgram(run), startBatchProgram(run)]);
+  await programs[0].run(({ peer }) => peer.acquire('first'));
+  await run.pass(1, 15);
+  deployment.isolate('zone-1');
+  deployment.failAnswers({ zone: 'zone-1' });
+  await awaitRival(run, instance);
+  for (const { id } of programs) deployment.kill(id);
+  sim.heal();
+}
+
+/**
+ * A new batch program has the vote. Three new instances clear the addresses of two more while those
+ * boot, and a partition then leaves these two with the batch program.
+ */
+async function offerGrowthToClearedPeers(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  const old = run.pick('voter');
+  const batch = await startBatchProgram(run);
+  deployment.isolate('zone-1', { from: 'zone-5' });
+  await old.stop();
+  deployment.kill(old.id, { lag: 0 });
+  const rivals = [start(run, 5), start(run, 5), start(run, 5)];
+  for (const boot of [run.ms(8, 12), run.ms(8, 12)]) run.add(2, { boot, lag: 0 });
+  await run.pass(6);
+  deployment.isolate('zone-2', { from: 'zone-5' });
+  await firstLock(run, rivals, 60);
+  await run.pass(5);
+  deployment.kill(batch.id);
   sim.heal();
 }
 
@@ -293,6 +329,53 @@ async function runBesideBatchProgram(run: DeployedRun): Promise<void> {
   await run.deployment.remove(batch.id);
 }
 
+/** Two batch programs run beside the only instance. */
+async function runBesideTwoBatchPrograms(run: DeployedRun): Promise<void> {
+  const programs = await Promise.all([startBatchProgram(run), startBatchProgram(run)]);
+  await run.pass(1, 60);
+  for (const program of programs) checkVote(run, program);
+  run.check('warnings', !run.service.warnings.has('unsettled'), 'A peer warns of unsettled');
+  for (const { id } of programs) await run.deployment.remove(id);
+}
+
+/** Each instance restarts with a function that returns only the other instances. */
+async function restartWithListsOfOthers(run: DeployedRun): Promise<void> {
+  await run.warm(run.sim.random.pick([2, 3, 4]));
+  for (const node of run.deployment.instances) {
+    omitFromOwnList(instanceOf(node));
+    await node.stop(drainOf(run));
+    await node.restart();
+    await run.until(() => isReady(node), 25);
+    await run.pass(0, 20);
+  }
+  await run.pass(60);
+}
+
+/** Two instances exit without `close()`, each as soon as its unlisted replacement is ready. */
+async function updateTwoWithoutClose(run: DeployedRun): Promise<void> {
+  const { deployment } = run;
+  for (const old of [run.pick('member'), run.pick('voter')]) {
+    const next = deployment.add({ boot: 1_000, lag: 28_000 });
+    await run.until(() => isReady(next), 25);
+    old.crash();
+    await run.pass(1);
+    deployment.kill(old.id);
+  }
+  await run.pass(45);
+}
+
+/** A script with a short delay, listed or not, exits right after a rolling update. */
+async function updateBesideScript(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  await run.warm(sim.random.pick([1, 2, 3]));
+  const script = deployment.add({ peer: { discoveryDelay: 1_000 } });
+  if (sim.random.chance(0.5)) deployment.unlist(script.id);
+  await run.pass(6, 60);
+  await replaceAllBut(run, script);
+  await deployment.remove(script.id, drainOf(run));
+  await run.pass(45);
+}
+
 const kubernetes = pods(2);
 /** The story decides when each pod is listed. The first pod runs in zone 1. */
 const onePod = { ...pods(0), warm: [1] } as const;
@@ -322,6 +405,17 @@ export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = {
     peer: { discoveryDelay: 2_000 },
     play: restartBesideBatchProgram,
   },
+  'unlisted-batch-program-longer-delay': {
+    ...exactDns,
+    peer: { discoveryDelay: 2_000 },
+    play: (run) => restartBesideBatchProgram(run, { discoveryDelay: 30_000 }),
+  },
+  'unlisted-batch-program-longer-lease': {
+    ...exactDns,
+    play: (run) => restartBesideBatchProgram(run, { lease: 60_000 }),
+  },
+  'unlisted-programs-are-cut-off': { ...exactDns, warm: [5], play: cutOffBatchPrograms },
+  'unlisted-voter-could-grow': { ...exactDns, play: offerGrowthToClearedPeers },
   'unlisted-successor-is-cleared': { ...exactDns, play: offerVoteToClearedPeer },
   'unlisted-healthy-voter-of-1': labelOf('voter', 1),
   'unlisted-healthy-voter-of-2': labelOf('voter', 2),
@@ -334,4 +428,13 @@ export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = {
   'unlisted-healthy-ready-only-dns-1': { ...healthyDns, warm: 1, play: updateWithReadyOnlyDns },
   'unlisted-healthy-ready-only-dns-3': { ...healthyDns, warm: 3, play: updateWithReadyOnlyDns },
   'unlisted-healthy-batch-program': { ...healthyDns, warm: 2, play: runBesideBatchProgram },
+  'unlisted-healthy-two-programs': { ...healthyDns, warm: 1, play: runBesideTwoBatchPrograms },
+  'unlisted-healthy-lists-of-others': { ...healthyDns, play: restartWithListsOfOthers },
+  'unlisted-healthy-no-close': {
+    ...exactDns,
+    severity: 'minor',
+    warm: 2,
+    play: updateTwoWithoutClose,
+  },
+  'unlisted-healthy-script': { ...healthyDns, play: updateBesideScript },
 };

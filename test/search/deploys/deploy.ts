@@ -30,7 +30,9 @@ export async function simulateDeploy(
   const options = {
     seeds: [seed],
     nodes: Math.min(setup.instances, coldStartMax),
-    discovery: { cachePerZone: true, ...setup.discovery },
+    discovery: setup.discovery?.source
+      ? setup.discovery
+      : { cachePerZone: true, ...setup.discovery },
     peer: setup.peer,
     // Many rows break the discovery assumption. The campaign checks the guarantees.
     checks: false,

@@ -88,6 +88,7 @@ export const setups: readonly Setup[] = [
   rows('60 s cache, at once', [3], cache(60), preStop, atOnce),
   rows('60 s cache, raises the delay', [3], cache(60), preStop, atOnce, {
     newPeer: { discoveryDelay: 65_000 },
+    mayBeWorseThan: ['29054ce6', 'b91cc7a3'],
   }),
   rows('300 s cache', [3], cache(300), manifest, { observeMs: 420_000 }),
 

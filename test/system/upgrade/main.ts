@@ -23,6 +23,7 @@ import { requireStalledBootstraps } from './exited-voters.ts';
 import { requireFleets } from './fleets.ts';
 import { requireJobs } from './jobs.ts';
 import { requireKills } from './kills.ts';
+import { requireListing } from './listing.ts';
 import { requirePrograms, requireTypes } from './programs.ts';
 import { requireReports } from './reports.ts';
 import { requireRollouts } from './rollout.ts';
@@ -85,6 +86,7 @@ function addCases(release: Release): void {
     // The last release that saves no runs.
     if (release.commit === 'ff235ef4') add('saved runs work alongside its peers', requireSavedRuns);
     if (release.canSaveRuns) add('saved runs are read by either version', requireSharedRuns);
+    add('peers of either version count as listed', requireListing);
     add('kills of either version in single-host mode', requireKills);
     add('foundings of either version in single-host mode', requireFoundings);
     add('stalled bootstraps of either version on a single host', requireStalledBootstraps);

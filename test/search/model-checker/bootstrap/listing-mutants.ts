@@ -77,6 +77,26 @@ A voter that was never listed resigns just after its deadline.
 @ src/protocol/discovery/name-listing.ts
 - this.#safeAt + this.#delayMs
 + this.#safeAt + this.#delayMs + 1`,
+
+  'dns-long-delay': `
+delay-is-not-reported: check model-checker, rules 13.22
+A listed instance omits its delay from its notes.
+@ src/protocol/discovery/name-listing.ts
+- { isListed: this.#isListed, delayMs }
++ { isListed: this.#isListed && delayMs >= 0 }
+
+listing-is-not-reported: check model-checker, rules 13.22
+A listed instance reports that it is unlisted, so its delay does not count.
+@ src/protocol/discovery/name-listing.ts
+- isListed: this.#isListed,
++ isListed: false,`,
+
+  'dns-voter-omits': `
+voter-confirms-any-peer: check model-checker, rules 13.22
+A voter tells every linked peer that it is listed.
+@ src/protocol/discovery/discovery.ts
+- return this.contacts.list.includes(address);
++ return true;`,
 };
 
 export const listingMutants: readonly { readonly scope: string; readonly mutant: Mutant }[] =

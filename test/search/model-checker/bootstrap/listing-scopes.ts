@@ -36,6 +36,21 @@ const reusedAddress = {
   prelude: 'partition, list a, beat, list a, beat, list a, beat',
 } as const;
 
+/** A batch program may get the only vote, and cannot reach the restarted service. */
+const batchProgram = {
+  platform: 'dns',
+  isHealthy: true,
+  peers: ['later', 'voter', 'member', 'holder'],
+  active: 'ac',
+  neverListed: 'cd',
+  successors: 'c',
+  victims: 'b',
+  apart: 'a',
+  budgets: { beats: 6, moves: 1, crashes: 1, partitions: 1 },
+  prelude: 'partition, beat, list c, beat, list c',
+  goals: ['c gets the vote', 'c resigns as unlisted', 'lock expires', 'opens after all moves'],
+} as const;
+
 /** One new peer joins the old mesh and gets its vote. */
 const handoff = { lateReports: 1, quorums: 1, moves: 1 };
 
@@ -190,18 +205,27 @@ export const listingScopes: readonly BootstrapScope[] = [
     budgets: { beats: 4, delays: 1, partitions: 1 },
     goals: ['b is reported as stopped while it runs', 'a waits for a hidden voter'],
   },
+  { ...batchProgram, name: 'bootstrap-dns-never-listed' },
+  { ...batchProgram, name: 'bootstrap-dns-long-delay', longDelay: 'cd' },
   {
-    name: 'bootstrap-dns-never-listed',
-    platform: 'dns',
-    isHealthy: true,
-    peers: ['later', 'voter', 'member', 'holder'],
-    active: 'ac',
-    neverListed: 'cd',
-    successors: 'c',
-    victims: 'b',
-    apart: 'a',
-    budgets: { beats: 6, moves: 1, crashes: 1, partitions: 1 },
-    prelude: 'partition, beat, list c, beat, list c',
-    goals: ['c gets the vote', 'c resigns as unlisted', 'lock expires', 'opens after all moves'],
+    ...batchProgram,
+    name: 'bootstrap-dns-voter-omits',
+    // The voter reads real lists, and must not tell the batch program that they contain it.
+    peers: ['later', 'voter', 'member'],
+    active: 'abc',
+    neverListed: 'c',
+    prelude: 'partition, beat, list b, list c, beat, list b, list c',
+    goals: ['c gets the vote', 'c resigns as unlisted', 'opens after all moves'],
+  },
+  {
+    ...batchProgram,
+    name: 'bootstrap-dns-voter-lists',
+    peers: ['later', 'voter', 'member'],
+    active: 'abc',
+    neverListed: '',
+    listsOnlyOthers: 'c',
+    budgets: { ...batchProgram.budgets, beats: 4 },
+    prelude: 'partition',
+    goals: ['c is listed by a voter', 'c gets the vote', 'a waits for a hidden voter'],
   },
 ];

@@ -38,6 +38,7 @@ export type Goal =
   | 'bootstrapping peer joins the old mesh'
   | 'lock expires'
   | `${string} resigns as unlisted`
+  | `${string} is listed by a voter`
   | `${string} reads an empty list`
   | `${string} is reported as stopped while it runs`
   | `${string} waits for a hidden voter`
@@ -60,6 +61,10 @@ export interface BootstrapScope {
   readonly unlisted?: string;
   /** The peers that DNS never lists, or that the selector does not match. */
   readonly neverListed?: string;
+  /** The peers whose own lists omit them, as with a function that returns only the others. */
+  readonly listsOnlyOthers?: string;
+  /** The peers whose `discoveryDelay` is three times that of the others. */
+  readonly longDelay?: string;
   /** The pods that may lose their label. */
   readonly unlabeled?: string;
   /** The pods whose containers have just restarted. The API still shows the previous ones. */

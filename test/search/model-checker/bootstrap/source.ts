@@ -51,7 +51,9 @@ export class Source {
   #listAddresses(reader: Peer): LookUpResult {
     // As an extra address, a passive peer knows that it is listed, but does not bootstrap.
     if (!reader.isActive) return { list: [], extra: [reader.id] };
-    return { list: this.#peers.filter((peer) => peer.has('isListed')).map(({ id }) => id) };
+    const omitted = this.#scope.listsOnlyOthers?.includes(reader.id) ? reader : null;
+    const listed = this.#peers.filter((peer) => peer.has('isListed') && peer !== omitted);
+    return { list: listed.map(({ id }) => id) };
   }
 
   /** Follows `listPods` in src/peer/sources/kubernetes.ts. */

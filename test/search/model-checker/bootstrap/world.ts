@@ -8,7 +8,11 @@ import type {
   DiscoveryOutput,
   OwnState,
 } from '../../../../src/protocol/discovery/own-state.ts';
-import type { BootstrappedMesh, Report } from '../../../../src/protocol/discovery/report.ts';
+import type {
+  BootstrappedMesh,
+  LinkedNote,
+  Report,
+} from '../../../../src/protocol/discovery/report.ts';
 import { unreachable } from '../../../../src/protocol/model/assert.ts';
 import { peerId, stamp } from '../../../../src/protocol/model/ids.ts';
 import { Violation } from '../callers.ts';
@@ -44,8 +48,8 @@ export class World {
   onOutput: ((peer: Peer, output: DiscoveryOutput) => void) | undefined;
   readonly #code: Code;
   readonly #discoveries: Discoveries;
-  /** The outer key is the peer, the time and the links. The inner key is `Peer.coreKey`. */
-  readonly #views = new Map<number, Map<number, View>>();
+  /** The outer key is the peer, the time, the links and their notes. The inner is `coreKey`. */
+  readonly #views = new Map<number | string, Map<number, View>>();
 
   constructor(scope: BootstrapScope, code: Code, discoveries: Discoveries = new Discoveries()) {
     const { active = 'a', peers: kinds, unlisted = '' } = scope;
@@ -80,7 +84,8 @@ export class World {
   }
 
   start(peer: Peer): void {
-    const { delayMs, leaseMs } = this.timing;
+    const { leaseMs } = this.timing;
+    const delayMs = this.timing.delayMs * (this.scope.longDelay?.includes(peer.id) ? 3 : 1);
     const { Discovery, kubernetes, network, singleHost } = this.#code;
     const platform = { directory: singleHost, dns: network, kubernetes }[this.scope.platform];
     const options = { id: peer.id, startedAt: peer.index, delayMs, leaseMs, platform };
@@ -328,7 +333,10 @@ export class World {
   #viewOf(peer: Peer): View {
     const moments = (this.scope.budgets.beats ?? 0) + 1;
     const links = this.#linksOf(peer);
-    const key = (links * this.peers.length + peer.index) * moments + this.now / this.timing.beatMs;
+    const notes = this.#notesFor(peer, links);
+    const place =
+      (links * this.peers.length + peer.index) * moments + this.now / this.timing.beatMs;
+    const key = notes.length === 0 ? place : `${place} ${JSON.stringify(notes)}`;
     let views = this.#views.get(key);
     if (views === undefined) {
       views = new Map();
@@ -337,7 +345,11 @@ export class World {
     const { coreKey } = peer;
     let view = views.get(coreKey);
     if (view === undefined) {
-      view = { own: this.#ownStateOf(peer, links), reports: new Map(), transitions: new Map() };
+      view = {
+        own: this.#ownStateOf(peer, links, notes),
+        reports: new Map(),
+        transitions: new Map(),
+      };
       views.set(coreKey, view);
     }
     return view;
@@ -352,7 +364,21 @@ export class World {
     return this.peers.reduce((bits, it) => (isMember(it) ? bits | it.bit : bits), 0);
   }
 
-  #ownStateOf(peer: Peer, links: number): OwnState {
+  /** The notes on the links of a peer that is not listed yet. No other peer reads them. */
+  #notesFor(peer: Peer, links: number): readonly LinkedNote[] {
+    const noteOf = (sender: Peer, receiver: LinkedNote | null): LinkedNote => {
+      const discovery = this.#discoveries.at(sender.get('discovery'));
+      return { address: discovery.address, ...discovery.noteFor(receiver) };
+    };
+    const own = links === 0 ? null : noteOf(peer, null);
+    if (own?.isListed !== false) return [];
+    const senders = this.peers.filter((it) => links & it.bit && it.has('isRunning'));
+    const notes = senders.map((sender) => noteOf(sender, own));
+    if (notes.some((it) => it.listedAddress)) this.reached.add(`${peer.id} is listed by a voter`);
+    return notes;
+  }
+
+  #ownStateOf(peer: Peer, links: number, linkedNotes: readonly LinkedNote[]): OwnState {
     const linked = this.idsIn(links);
     return this.#discoveries.constant<OwnState>({
       now: this.now,
@@ -367,6 +393,7 @@ export class World {
       gathered: this.idsIn(peer.get('gathered')),
       linked: new Set(linked),
       linkedIds: new Set(linked),
+      linkedNotes,
     });
   }
 
