@@ -10,9 +10,18 @@ import { freePorts } from './free-ports.ts';
 const debianRoot = '/usr/lib/postgresql';
 
 /** The server does not run as root. */
-const nobody = 65_534;
+export const nobody = 65_534;
 
-export async function startPostgres(): Promise<{ url: string; stop(): void }> {
+interface Cluster {
+  /** The directory of the server's programs, or '' if they are in PATH. */
+  readonly programs: string;
+  /** A temporary directory that contains `data`. The caller removes it. */
+  readonly cwd: string;
+  run(name: string, ...args: string[]): void;
+}
+
+/** Creates a server's files. The user name and the password are both `test`. */
+export function createCluster(): Cluster {
   const version = existsSync(debianRoot) ? readdirSync(debianRoot).at(-1) : undefined;
   const programs = version ? join(debianRoot, version, 'bin') : '';
   const cwd = mkdtempSync(join(tmpdir(), 'lockmesh-postgres-'));
@@ -21,9 +30,14 @@ export async function startPostgres(): Promise<{ url: string; stop(): void }> {
   const run = (name: string, ...args: string[]): void => {
     execFileSync(join(programs, name), ['--pgdata=data', ...args], { cwd, stdio: 'pipe', ...user });
   };
-  const [port] = await freePorts(1);
   writeFileSync(join(cwd, 'password'), 'test');
   run('initdb', '--auth=scram-sha-256', '--username=test', '--pwfile=password', '--no-sync');
+  return { programs, cwd, run };
+}
+
+export async function startPostgres(): Promise<{ url: string; stop(): void }> {
+  const { cwd, run } = createCluster();
+  const [port] = await freePorts(1);
   run('pg_ctl', '--log=log', '-o', `-F -h 127.0.0.1 -p ${port} -k ${cwd}`, 'start');
   const stop = (): void => {
     run('pg_ctl', '--mode=immediate', 'stop');

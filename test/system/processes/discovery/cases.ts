@@ -6,6 +6,7 @@ import type { Case } from '../case.ts';
 import { Fleet, first, type Plan } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { mistakes } from './mistakes.ts';
+import { registryCases } from './registry.ts';
 
 const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'partitions by drop': (fleet) => partitions(fleet, 'drop'),
@@ -27,6 +28,7 @@ export function discoveryCases(plan: Plan): Case[] {
     return 'the history is illegal, as it must be';
   };
   return [
+    ...registryCases(plan), // the longest cases start first
     ...runs,
     { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) },
     { name: 'the DNS omits a running voter behind a partition', run: breakAssumption },

@@ -56,6 +56,7 @@ export class Fleet {
   /** What new instances start with. */
   options: PeerOptions;
   listFile: Setup['listFile'] = null;
+  registry: Setup['registry'] = null;
   library = 'lockmesh';
   drainMs = 0;
   readonly #plan: Plan;
@@ -156,6 +157,8 @@ export class Fleet {
     const setup: Setup = {
       options,
       listFile: this.listFile,
+      registry: this.registry,
+      address: `${host.address}:7400`,
       logbook: this.logbook.folder,
       library: this.library,
       load,

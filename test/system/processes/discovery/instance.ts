@@ -2,7 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import type { PeerOptions } from 'lockmesh';
+import { projectRoot } from '../../../support/project-root.ts';
 import { type Load, Probe } from './probe.ts';
 
 /** The argument of the process. */
@@ -10,6 +13,9 @@ export interface Setup {
   readonly options: PeerOptions;
   /** If set, `discover` is a function that reads the addresses from this file. */
   readonly listFile: string | null;
+  /** If set, the instance registers its address in this PostgreSQL database. */
+  readonly registry: { readonly url: string; readonly ttl: number | undefined } | null;
+  readonly address: string;
   readonly logbook: string;
   /** The module that exports `createPeer`. */
   readonly library: string;
@@ -24,11 +30,31 @@ const { options, listFile, logbook, library, load, drainMs, isVerbose } = setup;
 const { createPeer }: typeof import('lockmesh') = await import(library);
 const logger = isVerbose && (await import('pino')).pino();
 const discover = listFile === null ? options.discover : () => addressesIn(listFile);
-const peer = await createPeer({ ...options, discover, logger });
+const registration = setup.registry && (await registerIn(setup.registry));
+const peer = await createPeer({ ...options, discover: registration?.discover ?? discover, logger });
 peer.on('close', (error) => assert.ifError(error));
 // The process then ends by itself, unless the closed peer has left a timer or a socket.
-process.once('SIGTERM', () => peer.close({ drain: drainMs + 10_000 }));
+process.once('SIGTERM', () => peer.close({ drain: drainMs + 10_000 }).then(registration?.leave));
 new Probe(peer, logbook)[load](drainMs);
+
+async function registerIn({ url, ttl }: NonNullable<Setup['registry']>) {
+  const { register } = await import(join(projectRoot(), 'examples/deploy/postgres-discovery.mjs'));
+  const { Pool } = createRequire(import.meta.url)('pg');
+  const pool = new Pool({
+    connectionString: url,
+    max: 2,
+    connectionTimeoutMillis: 3_000,
+    query_timeout: 3_000,
+    allowExitOnIdle: true,
+  });
+  pool.on('error', () => {}); // the next renewal fails too
+  return register({
+    query: pool.query.bind(pool),
+    service: 'billing',
+    address: setup.address,
+    ttl,
+  });
+}
 
 function addressesIn(file: string): string[] {
   return (readFileSync(file, 'utf8').match(/^\S+/gm) ?? []).map((ip) => `${ip}:7400`);
