@@ -71,6 +71,9 @@ export interface ListenServer {
  * - Finish within 5 s.
  * - Throw an error if it cannot get the complete list.
  *
+ * If your registry's entries expire, an instance must exit before its entry does. Otherwise, one
+ * network partition can cause split brain. `examples/deploy/postgres-discovery.mjs` shows how.
+ *
  * @example
  * ```ts
  * import type { PeerOptions } from 'lockmesh';
