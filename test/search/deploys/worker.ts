@@ -1,4 +1,4 @@
-/** Runs rows of the deploy table with one version. Each version's simulator needs its own thread. */
+/** Runs rows of the deploy table with one version. Each simulator needs its own thread. */
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Outcome, simulateDeploy } from './deploy.ts';
