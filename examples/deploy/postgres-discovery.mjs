@@ -18,9 +18,9 @@
 //   await leave();
 //   await pool.end();
 //
-// Use the same `lease` everywhere: a bootstrap waits for one lease period, which is the only margin
-// for a paused process. `lock.deadline` does not reflect the exit. Switching from a different
-// `discover` value requires a full shutdown. The times below are for the default `lease`.
+// Use the same `lease` and `discoveryDelay` everywhere: a bootstrap waits for both, which is the
+// only margin for a paused process. `lock.deadline` does not reflect the exit. Switching from a
+// different `discover` value requires a full shutdown. The times below are for the default `lease`.
 //
 // Tested with PostgreSQL 15:
 //
@@ -182,8 +182,12 @@ export async function register(options) {
 }
 
 function addressesIn(result) {
-  if (Array.isArray(result?.rows)) return result.rows.map((row) => row.address);
-  throw new Error(`"query" must resolve to { rows }, received ${describeType(result)}`);
+  if (!Array.isArray(result?.rows)) {
+    throw new Error(`"query" must resolve to { rows }, received ${describeType(result)}`);
+  }
+  const addresses = result.rows.map((row) => row?.address);
+  if (addresses.every((address) => typeof address === 'string')) return addresses;
+  throw new Error('"query" must return each row as { address }, received a row without one');
 }
 
 function withTimeout(promise) {
@@ -236,7 +240,7 @@ function isAddress(address) {
   const match = typeof address === 'string' && /^(?:\[([^%]+)\]|(.+)):([1-9]\d*)$/.exec(address);
   if (!match) return false;
   const [, ipv6, ipv4, port] = match;
-  const isWildcard = /^[0.:]+$/.test(ipv6 ?? ipv4);
+  const isWildcard = /^([0:]+:ffff:(0\.0\.0\.0|0+:0+)|[0.:]+)$/i.test(ipv6 ?? ipv4);
   return (ipv6 ? isIPv6(ipv6) : isIPv4(ipv4)) && !isWildcard && Number(port) <= 65_535;
 }
 

@@ -347,7 +347,7 @@ export interface PeerOptions {
    * cold starts, but a value that is too low can cause split brain during a network partition.
    *
    * With DNS or a function, a peer that has never been listed after this time gives up its vote.
-   * It uses the delay of the listed instances instead, if that is shorter.
+   * If the listed instances have a shorter `discoveryDelay`, the unlisted peer uses theirs.
    *
    * In single-host mode, this option also sets how long the mesh waits after a holder crashes
    * before it passes the lock to the next waiter. A higher value gives the crashed holder's pending

@@ -478,7 +478,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * takes `discoveryDelay` plus one lease period.
    *
    * If you use `discover`, `ready()` also waits up to two lease periods for the mesh to have a full
-   * set of voters. This usually takes milliseconds, but takes longer in the following cases:
+   * set of voters, unless the mesh must first wait for DNS or your function to list the new
+   * instances. This usually takes milliseconds, but takes longer in the following cases:
    *
    * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
    *   instance's locks and requests to expire.
@@ -688,7 +689,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * If your application does not call `close()`, you can still avoid a bootstrap during a rolling
    * update. Run at least two instances, and make sure that each old instance exits before the next
    * new one starts. On Kubernetes, check that a long `preStop` hook does not keep the old instance
-   * running after the next one has started.
+   * running after the next one has started. With DNS or a function, the old instances must already
+   * be listed when the update begins.
    *
    * @returns a promise that resolves when all connections are closed
    * @throws `TypeError` if an option is invalid, in which case the peer stays open

@@ -202,5 +202,6 @@ const isNote = objectOf<Note & Sender>({
   settledEpoch: orAbsent(isCount),
   isListed: orAbsent(isFlag),
   delayMs: orAbsent(isAmount),
+  serviceDelayMs: orAbsent(isAmount),
   listedAddress: orAbsent(isAddress),
 });

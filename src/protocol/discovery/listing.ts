@@ -50,7 +50,10 @@ export interface Listing {
   readonly offersUnlistedAddress: boolean;
   /** Whether an operator has unlisted this peer, and may list it again at any time. */
   readonly wasRemoved: boolean;
-  /** What this peer tells its linked peers, or `null` if only listed peers offer an address. */
+  /**
+   * What this peer tells its linked peers, or `null` in Kubernetes and single-host mode, where
+   * every candidate is listed.
+   */
   readonly note: ListingNote | null;
   /** Returns whether one of this peer's addresses counts as listed. */
   lists(address: string, contacts: Contacts, now: number): boolean;

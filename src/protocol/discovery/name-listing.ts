@@ -12,6 +12,7 @@ import {
 } from './listing.ts';
 import type { DiscoveryOptions, OwnState } from './own-state.ts';
 import type { ListingNote } from './report.ts';
+import { ServiceDelay } from './service-delay.ts';
 
 /** Time for a platform to publish an address and for the next lookup, on top of a DNS cache. */
 const publishMs = 3_000;
@@ -31,13 +32,16 @@ export class NameListing implements Listing {
   readonly #options: DiscoveryOptions;
   readonly #createdAt: number;
   #isListed = false;
-  /** The `discoveryDelay` of the listed instances, or `null` until one has reported it. */
-  #serviceDelayMs: number | null = null;
+  readonly #serviceDelay: ServiceDelay;
+  /** This peer's `discoveryDelay`, or the service's if a rival would wait for less. */
+  #delayMs: number;
   #safeAt: number;
 
   constructor(options: DiscoveryOptions, now: number) {
     this.#options = options;
     this.#createdAt = now;
+    this.#serviceDelay = new ServiceDelay(options.delayMs);
+    this.#delayMs = options.delayMs;
     this.#safeAt = now;
     this.seeksSince = now;
     if (!options.platform.hasUnlistedPeers) this.#onListed();
@@ -50,7 +54,8 @@ export class NameListing implements Listing {
 
   get note(): ListingNote | null {
     const { delayMs, platform } = this.#options;
-    return platform.hasUnlistedPeers ? { isListed: this.#isListed, delayMs } : null;
+    if (!platform.hasUnlistedPeers) return null;
+    return { isListed: this.#isListed, delayMs, serviceDelayMs: this.#serviceDelay.reportedMs };
   }
 
   lists(address: string, contacts: Contacts, now: number): boolean {
@@ -77,6 +82,7 @@ export class NameListing implements Listing {
 
   review(view: ListingView): void {
     const { contacts, isListed, isVoter, leaseMs, lookUps, own } = view;
+    if (this.#options.platform.hasUnlistedPeers) this.#serviceDelay.review(view);
     if (this.#isListed) return;
     if (isListed || isListedByVoter(own)) return this.#onListed();
     // Unlisted voters can gain a quorum only through a change that a listed voter accepts. That
@@ -87,7 +93,8 @@ export class NameListing implements Listing {
     if (!isSafe) this.seeksSince = Math.max(this.seeksSince, this.#safeAt);
     const isExposed = isVoter && !isSafe;
     // A running deadline must not jump into the past, which would leave no time for a handoff.
-    if (!isExposed) this.#learnServiceDelay(own);
+    const serviceMs = isExposed ? null : this.#serviceDelay.heardMs(view);
+    if (serviceMs !== null) this.#delayMs = Math.min(this.#options.delayMs, serviceMs);
     // The rival waits for the delay, and then for a lease in which the members' locks expire.
     // DNS caches often keep a result for exactly the default delay, so use part of that lease if
     // there are no members.
@@ -101,31 +108,11 @@ export class NameListing implements Listing {
     this.successorsLinkedBy = restrictsHandoff ? this.#safeAt : Infinity;
   }
 
-  /**
-   * Only listed instances count, because only they become rivals. If they differ, the longest delay
-   * counts, so that a listed script with a short delay cannot make new instances resign.
-   */
-  #learnServiceDelay({ linkedNotes, now }: OwnState): void {
-    const instances = linkedNotes.filter(({ isCommand, isListed }) => isListed && !isCommand);
-    const delays = instances.flatMap(({ delayMs }) => delayMs ?? []);
-    if (delays.length === 0) return;
-    // During a deploy, such a script may be the last listed peer that a new instance sees.
-    const isNew = now < this.#createdAt + this.#options.delayMs + publishMs;
-    if (isNew) delays.push(this.#serviceDelayMs ?? 0);
-    this.#serviceDelayMs = Math.max(...delays);
-  }
-
   #onListed(): void {
     this.#isListed = true;
-    this.#serviceDelayMs = null;
     this.resignAt = Infinity;
     this.successorsLinkedBy = Infinity;
     this.#safeAt = Infinity;
-  }
-
-  /** A rival waits only for the service's delay, whatever delay this peer was given. */
-  get #delayMs(): number {
-    return Math.min(this.#options.delayMs, this.#serviceDelayMs ?? Infinity);
   }
 
   /** Time by which an ordinary instance has appeared in every DNS cache. */

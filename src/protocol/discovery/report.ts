@@ -29,6 +29,8 @@ export interface ListingNote {
   readonly isListed?: boolean | undefined;
   /** The sender's `discoveryDelay`. */
   readonly delayMs?: number | undefined;
+  /** The longest `discoveryDelay` of the sender, and of the listed peers that it recently saw. */
+  readonly serviceDelayMs?: number | undefined;
   /** The address of an unlisted receiver, if the sender is a voter whose list contains it. */
   readonly listedAddress?: string | undefined;
 }

@@ -134,8 +134,8 @@ function findWait(code: ListFault, discoveringPeers: readonly DiscoveringPeer[])
 }
 
 /**
- * Reports running peers that discovery does not list. No peer warns about this, because a running
- * mesh does not need the address list. Only voters have an up-to-date list.
+ * Reports running peers that discovery does not list. A peer that was listed once does not warn
+ * about this, because a result may be truncated. Only voters have an up-to-date list.
  */
 function findUnlisted(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
   const voters = discoveringPeers.filter(

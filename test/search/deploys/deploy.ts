@@ -67,6 +67,9 @@ class Deploy {
       await deployment.scale(instances);
       await sim.sleep(120_000);
     }
+    const old = [...deployment.instances];
+    const script = this.#setup.listedScript && deployment.add({ peer: this.#setup.listedScript });
+    if (script) await sim.sleep(45_000);
     // The deploy starts at a random point in the life of a cached result.
     await sim.sleep(12_000 + this.#between(0, discovery?.cache ?? 30_000));
     this.#isMeasuring = true;
@@ -75,9 +78,9 @@ class Deploy {
     if (lookups === 'fail') {
       void sim.sleep(this.#between(0, 25_000)).then(() => deployment.failAnswers({ for: 90_000 }));
     }
-    const old = [...deployment.instances];
     this.#removals.push(...batchPrograms.map((peer) => this.#runBatchProgram(peer)));
     await this.#deploy(old);
+    if (script) await deployment.remove(script.id);
     await Promise.all(this.#removals);
     await sim.sleep(observeMs);
     const endedAt = sim.now;

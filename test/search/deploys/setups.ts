@@ -17,6 +17,8 @@ export interface Setup {
   readonly newPeer?: SimPeerOptions;
   /** The options of the unlisted programs that start with the deploy, and run for a minute. */
   readonly batchPrograms?: readonly SimPeerOptions[];
+  /** The options of a listed script, which starts before the deploy and exits right after it. */
+  readonly listedScript?: SimPeerOptions;
   /** Whether each instance's list omits that instance. */
   readonly listsOnlyOthers?: boolean;
   /** If set, DNS lists an instance only while its application is ready. */
@@ -79,6 +81,11 @@ export const setups: readonly Setup[] = [
   rows('no close(), stops first', [3], noClose, { stopsFirst: true }),
   rows('two batch programs', [1, 2], { batchPrograms: [{}, {}] }),
   rows('script with a 1 s delay', [1, 3], { batchPrograms: [{ discoveryDelay: 1_000 }] }),
+  rows('listed script, stops first', [1], {
+    listedScript: { discoveryDelay: 1_000 },
+    stopsFirst: true,
+  }),
+  rows('60 s cache, 65 s delay', [3], cache(60), preStop, { peer: { discoveryDelay: 65_000 } }),
   rows('raises the lease', [3], { newPeer: { lease: 20_000 } }),
 
   rows('lists only others, restart', [2, 3], others, restart),

@@ -34,6 +34,7 @@ test.each([
   [{ address: '10.0.0.1:0' }, /"address"/],
   [{ address: '10.0.0.1:65536' }, /"address"/],
   [{ address: '0.0.0.0:7400' }, /"address"/],
+  [{ address: '[::ffff:0.0.0.0]:7400' }, /"address"/],
   [{ address: '[::]:7400' }, /"address"/],
   [{ address: 'fd00::1:7400' }, /"address"/],
   [{ address: '[fe80::1%eth0]:7400' }, /"address"/],
@@ -63,6 +64,7 @@ test.each([
   ['ECONNREFUSED', () => Promise.reject({ message: '', code: 'ECONNREFUSED' })],
   ['no response within 4000 ms', answerAfter(200_000)],
   ['must resolve to { rows }', async () => []],
+  ['must return each row as { address }', async () => ({ rows: [['10.0.0.2:7400']] })],
 ])('register rejects and stops if its row is not committed: %s', async (reason, fail) => {
   query.mockImplementation(fail);
   await Promise.all([expect(register(options)).rejects.toThrow(reason), advance(300_000)]);

@@ -82,8 +82,8 @@ A voter that was never listed resigns just after its deadline.
 delay-is-not-reported: check model-checker, rules 13.22
 A listed instance omits its delay from its notes.
 @ src/protocol/discovery/name-listing.ts
-- { isListed: this.#isListed, delayMs }
-+ { isListed: this.#isListed && delayMs >= 0 }
+- this.#serviceDelay.reportedMs
++ undefined
 
 listing-is-not-reported: check model-checker, rules 13.22
 A listed instance reports that it is unlisted, so its delay does not count.

@@ -364,7 +364,7 @@ export class World {
     return this.peers.reduce((bits, it) => (isMember(it) ? bits | it.bit : bits), 0);
   }
 
-  /** The notes on the links of a peer that is not listed yet. No other peer reads them. */
+  /** The notes on the links of a peer that is not listed yet. They change no listed peer. */
   #notesFor(peer: Peer, links: number): readonly LinkedNote[] {
     const noteOf = (sender: Peer, receiver: LinkedNote | null): LinkedNote => {
       const discovery = this.#discoveries.at(sender.get('discovery'));
