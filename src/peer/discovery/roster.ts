@@ -105,6 +105,8 @@ export class Roster {
   /** The current epoch if this peer is a voter and considers the mesh settled, and otherwise 0. */
   #settledEpoch = 0;
   #proposal: MeshOptions | null = null;
+  /** Whether this peer has been one of three voters. */
+  #wasVoter = false;
   #retryAt = 0;
   #epoch = { key: '', atMs: 0 };
   /** Time since which this peer has continuously been a voter in the configuration in force. */
@@ -252,7 +254,9 @@ export class Roster {
     const knowsAll = epoch === 1 || !this.#context.settings.platform.hasUnlistedPeers;
     const sinceMs = knowsAll ? -Infinity : Math.min(this.#votesSinceMs, now);
     this.#votesSinceMs = configuration.voters.includes(options.id) ? sinceMs : Infinity;
-    for (const [id, linked] of this.#linked) linked.wasVoter ||= configuration.voters.includes(id);
+    const several = configuration.voters.length > 1 ? configuration.voters : [];
+    for (const [id, linked] of this.#linked) linked.wasVoter ||= several.includes(id);
+    this.#wasVoter ||= several.includes(options.id);
     const isSelfOrLinked = (id: PeerId): boolean => id === options.id || this.#linked.has(id);
     const isBlocked =
       target !== null && target.voters.filter(isSelfOrLinked).length < target.quorum;
@@ -376,7 +380,14 @@ export class Roster {
         isUnreachable: this.#failures.has(id),
       };
     });
-    return { self: own.id, isListed: discovery.isListed, configuration, voters, members };
+    return {
+      self: own.id,
+      isListed: discovery.isListed,
+      wasVoter: this.#wasVoter,
+      configuration,
+      voters,
+      members,
+    };
   }
 
   /**

@@ -26,7 +26,7 @@ export interface Member {
    */
   readonly isProven: boolean;
   readonly isListed: boolean;
-  /** Whether the member has had a vote while it was linked to this peer. */
+  /** Whether the member has been one of three voters while it was linked to this peer. */
   readonly wasVoter: boolean;
   /** Whether the member failed its latest address test. */
   readonly isUnreachable: boolean;
@@ -37,6 +37,8 @@ export interface Electorate {
   readonly self: PeerId;
   /** Whether this peer is listed. */
   readonly isListed: boolean;
+  /** Whether this peer has been one of three voters. */
+  readonly wasVoter: boolean;
   readonly configuration: Configuration;
   /** The voters, in configuration order. */
   readonly voters: readonly Voter[];
@@ -109,14 +111,14 @@ function chooseVoters(electorate: Electorate, phase: Note['phase']): readonly Ch
  * Returns whether the mesh may not grow to these voters yet. Unlisted peers must not gain a quorum,
  * with which they could keep granting locks while the service bootstraps a new mesh (rule 13.22).
  *
- * A member that has already had a vote counts as listed. A rolling update of two instances shrinks
- * and regrows the mesh at each step, and without `close()`, it keeps its locks only if it regrows.
+ * A peer that has already been one of three voters counts as listed. A rolling update can shrink
+ * the mesh briefly, and if it did not regrow, its only voter could be killed or have to resign.
  */
 function awaitsListing(electorate: Electorate, chosen: readonly Chosen[]): boolean {
-  const { isListed, members, voters } = electorate;
+  const { isListed, members, voters, wasVoter } = electorate;
   if (chosen.length <= voters.length) return false;
   const unlisted = members.filter((it) => chosen.includes(it) && !it.isListed && !it.wasVoter);
-  return !isListed || unlisted.length > 1;
+  return (!isListed && !wasVoter) || unlisted.length > 1;
 }
 
 function chooseUpTo(

@@ -50,10 +50,11 @@ function configurationOf(ids: string) {
 
 function electorateOf(voters: string, members: string, self = 'a') {
   const configuration = configurationOf(voters);
-  const isListed = peersOf(voters).some((it) => it.id === self && it.isListed);
+  const { isListed, wasVoter } = peersOf(voters).find(({ id }) => id === self) ?? peerOf(self);
   return {
     self: peerId(self),
     isListed,
+    wasVoter,
     configuration,
     voters: peersOf(voters),
     members: peersOf(members),
@@ -71,6 +72,7 @@ describe('the first linked voter proposes', () => {
     ['one successor if most are unlisted', 'a:leaving', 'b:unlisted c:unlisted d', 'd'],
     ['listed peers before older unlisted ones', 'a', 'b:unlisted c d', 'a c d'],
     ['a new instance beside two listed ones', 'a', 'b c:unlisted:new', 'a b c'],
+    ['to regrow after it was one of three voters', 'a:unlisted:voted', 'b c', 'a b c'],
     ['to regrow in a rolling update of two', 'a', 'b:unlisted:voted c:unlisted', 'a b c'],
     [
       'an unlisted replacement for a closing voter',
