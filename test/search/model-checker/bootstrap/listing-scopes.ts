@@ -214,7 +214,8 @@ export const listingScopes: readonly BootstrapScope[] = [
     peers: ['later', 'voter', 'member'],
     active: 'abc',
     neverListed: 'c',
-    prelude: 'partition, beat, list b, list c, beat, list b, list c',
+    budgets: { ...batchProgram.budgets, beats: 4 },
+    prelude: 'partition',
     goals: ['c gets the vote', 'c resigns as unlisted', 'opens after all moves'],
   },
   {
