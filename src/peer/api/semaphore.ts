@@ -28,7 +28,8 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  * Each permit is a separate lock, and a peer that is waiting for a permit may queue for all of them
  * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer
  * crashes, its requests stay in the queues until they expire, which can block all permits for one
- * lease period.
+ * lease period. If a peer's calls keep waiting for a semaphore with more than 33 permits, it stays
+ * in the queues for up to a second between calls, and queries show those requests as pending.
  *
  * Callers that hold one permit while waiting for another can deadlock. To get a warning about a
  * possible deadlock, either request the second permit from inside the first permit's `request`
@@ -70,11 +71,19 @@ export interface Semaphore {
    * @throws the same errors as {@link Semaphore.acquire}
    * @example
    * ```ts
-   * await peer.semaphore('uploads', 5).request(({ signal }) => work({ signal }));
+   * await peer.semaphore('uploads', 5).request(({ signal }) => work({ signal }), { timeout: 500 });
    * ```
    */
   request<T>(callback: (permit: Permit) => T): Promise<Awaited<T>>;
-  /** Acquires a permit with options such as `timeout`, and holds it while `callback` runs. */
+  /**
+   * Acquires a permit with options such as `timeout`, and holds it while `callback` runs. Ignore
+   * `Stub`: it only lets a stub that lacks this overload still implement `Semaphore`.
+   */
+  request<T, Stub extends never = never>(
+    callback: ((permit: Permit) => T) | Stub,
+    options: PermitOptions | undefined | Stub,
+  ): Promise<Awaited<T>>;
+  /** The same call with the options first, as in the Web Locks API. */
   request<T>(options: PermitOptions, callback: (permit: Permit) => T): Promise<Awaited<T>>;
 
   /**

@@ -49,7 +49,7 @@ export class MeshSemaphore implements Semaphore {
     const { scope } = this.#calls;
     const callSite = scope.sampleCallSite();
     return unawaited(async (): Promise<Awaited<T>> => {
-      const { options, callback } = callbackOf<Permit, T>(first, second);
+      const { options, callback } = permitCallOf<T>(first, second);
       const lock = await this.#obtain(options);
       const run = (): T => {
         (options as PermitOptions | undefined)?.signal?.throwIfAborted();
@@ -69,6 +69,15 @@ export class MeshSemaphore implements Semaphore {
     const { holding } = (options ?? {}) as PermitOptions;
     return this.#calls.obtain(this.#calls.scope.withHolding(request, holding));
   }
+}
+
+/** Reads the arguments of `request`, whose options may come after or before the callback. */
+export function permitCallOf<T>(
+  first: unknown,
+  second: unknown,
+): ReturnType<typeof callbackOf<Permit, T>> {
+  const isCallbackFirst = typeof first === 'function' && typeof second !== 'function';
+  return isCallbackFirst ? callbackOf(second, first) : callbackOf(first, second);
 }
 
 function permitOf(lock: HeldLock): Permit {

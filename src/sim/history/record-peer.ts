@@ -25,7 +25,8 @@ import { isError } from '../../peer/api/words.ts';
 import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
 import { peerEvents } from '../../peer/events/emitter.ts';
 import { unawaited } from '../../peer/events/unawaited.ts';
-import { callbackOf, isRecord } from '../../peer/options/checks.ts';
+import { permitCallOf } from '../../peer/locks/semaphore.ts';
+import { isRecord } from '../../peer/options/checks.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
 import { knownOptions } from '../refusals.ts';
@@ -175,7 +176,7 @@ class RecordedPeer extends CheckedEmitter implements Peer {
       return own.tryAcquire(options).then((it) => (it === null ? refused() : recorded(it)), failed);
     };
     const request = async <T>(first: unknown, second?: unknown): Promise<Awaited<T>> => {
-      const call = callbackOf<Permit, T>(first, second);
+      const call = permitCallOf<T>(first, second);
       const options = withOwnLocks(call.options as PermitOptions | undefined) ?? {};
       const { recorded, failed } = begin(options.timeout === 0);
       const run = async (granted: Permit): Promise<Awaited<T>> => {

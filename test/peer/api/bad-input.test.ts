@@ -413,6 +413,8 @@ testRejected(
     ...withMore([noMode, ...ofPermit([...badTryOptions, ...badTimeouts])], noop),
     [[], 'the last argument must be a function, received undefined'],
     [[{}, 'y'], 'the last argument must be a function, received "y"'],
+    [[noop, { timout: 1 }], 'unknown option "timout"'],
+    [[noop, 5_000], 'received 5000'],
     [[{ ifAvailable: true }, noop], 'unknown option "ifAvailable"'],
   ],
 );

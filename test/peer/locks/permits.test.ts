@@ -292,3 +292,14 @@ test('with replicas, tryAcquire() without any quorum waits for at most two timeo
   const tried = errorOf(a.semaphore('pool', 100).tryAcquire());
   expect(await world.run(tried, 4_050)).toMatchObject({ code: 'ERR_NO_QUORUM' });
 });
+
+test('request() takes its options after or before the callback', async () => {
+  const { world, peer } = await onePeer();
+  const pool = peer.semaphore('pool', 1);
+  const work = () => 'ran';
+  const calls = () => [pool.request(work, { timeout: 50 }), pool.request({ timeout: 50 }, work)];
+  expect(await world.run(Promise.all(calls()))).toEqual(['ran', 'ran']);
+  await world.run(pool.acquire());
+  const errors = await world.run(Promise.all(calls().map(errorOf)), 50);
+  expect(errors).toMatchObject([{ timeout: 50 }, { timeout: 50 }]);
+});

@@ -79,7 +79,7 @@ test('records calls with callbacks, and omits invalid calls', async () => {
 test('records only the granted permit of a semaphore, and its loss', async () => {
   const history = await record('ok', async ({ a }) => {
     const pool = a.semaphore('gpu', 2);
-    expect(await pool.request(({ slot }) => slot)).toBeLessThan(2);
+    expect(await pool.request(({ slot }) => slot, { timeout: 1_000 })).toBeLessThan(2);
     const lost = pool.request({ maxHold: 50 }, () => new Promise(() => {}));
     await expect(lost).rejects.toMatchObject({ code: 'ERR_LOCK_LOST' });
   });
