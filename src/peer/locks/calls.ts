@@ -337,6 +337,7 @@ export class Calls implements CoreCallHandler {
     const calls = new Set(ids.flatMap((id) => this.#take(id) ?? []));
     if (error !== undefined) for (const call of calls) call.reject(error);
     this.#release(ids);
+    this.pools.withdrawKeptClaims();
   }
 
   #release(ids: readonly ClaimId[]): void {

@@ -69,12 +69,12 @@ export class PermitCalls {
     return taker;
   }
 
-  #oldestWith({ lingerMs, maxHoldMs }: ClaimRequest): Call | undefined {
+  #oldestWith(terms: ClaimRequest): Call | undefined {
     // Also search up to `aheadMax` calls in `#withUnusedTerms`. If the call that supplied the
     // terms is gone, one of them may have the same terms.
     let left = this.#all.size - this.#withUnusedTerms.size + aheadMax;
     for (const call of this.#all.values()) {
-      if (call.request.maxHoldMs === maxHoldMs && call.request.lingerMs === lingerMs) return call;
+      if (hasSameTerms(call.request, terms)) return call;
       if (--left === 0) break;
     }
     return undefined;
@@ -86,4 +86,8 @@ export class PermitCalls {
     for (const other of this.#all.values()) if (other === call || ++ahead > aheadMax) break;
     return ahead > aheadMax ? this.size - 1 : ahead;
   }
+}
+
+export function hasSameTerms(one: ClaimRequest, other: ClaimRequest): boolean {
+  return one.maxHoldMs === other.maxHoldMs && one.lingerMs === other.lingerMs;
 }

@@ -7,6 +7,9 @@
  * line requests twice as many slots as before. Under a backlog, it therefore waits for all slots,
  * and requests each slot again as soon as it is granted. The voters then grant each slot to the
  * waiting peers in turn.
+ *
+ * On a nearly full semaphore, the line empties and refills all the time. It then keeps its claims
+ * between calls, because each call would otherwise request all slots and withdraw all but one.
  */
 
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
@@ -16,11 +19,17 @@ import { Call, type CallHandler, type CoreCallHandler } from './call.ts';
 import { isBusy } from './failures.ts';
 import { HeldLock } from './held-lock.ts';
 import { type ClaimRequest, lineRequestOf } from './lock-request.ts';
-import { PermitCalls } from './permit-calls.ts';
+import { hasSameTerms, PermitCalls } from './permit-calls.ts';
 import type { Slots } from './slots.ts';
 
 /** Number of additional slots that the line requests when its first claim is blocked. */
 const firstWidth = 2;
+
+/** Up to this many claims are cheap to repeat, so an empty line does not keep them. */
+const cheapClaimsMax = 32;
+
+/** How long an empty line keeps its claims after a call had to wait. */
+const keepMs = 1_000;
 
 export class PermitLine implements CallHandler {
   readonly calls: PermitCalls = new PermitCalls();
@@ -34,6 +43,11 @@ export class PermitLine implements CallHandler {
   readonly #blocked = new Set<number>();
   readonly #failed = new Set<number>();
   #width = firstWidth;
+  /** When the line was last emptied by a grant that it had waited for. */
+  #waitedAt = -Infinity;
+  #keepsUntil = -Infinity;
+  /** Cancels the timer that withdraws the kept claims. Set only while the line keeps claims. */
+  #cancelExpiry: (() => void) | null = null;
 
   constructor(context: PeerContext, coreHandler: CoreCallHandler, slots: Slots) {
     this.#context = context;
@@ -46,6 +60,7 @@ export class PermitLine implements CallHandler {
     const { timeoutMs } = call.request;
     call.askedAt = runtime.monotonic();
     this.calls.add(call);
+    if (this.#cancelExpiry !== null) this.#reuseClaims(call);
     this.#fill();
     if (call.isSettled || timeoutMs === Infinity) return;
     call.addCleanUp(after(runtime, timeoutMs, () => call.timeOut()));
@@ -53,6 +68,10 @@ export class PermitLine implements CallHandler {
 
   withdraw(call: Call): void {
     this.calls.delete(call);
+    this.withdrawKeptClaims();
+  }
+
+  withdrawKeptClaims(): void {
     if (this.calls.size === 0) this.#stopAsking();
   }
 
@@ -118,6 +137,7 @@ export class PermitLine implements CallHandler {
   }
 
   #onGranted(slot: number, lock: HeldLock, terms: ClaimRequest): void {
+    const hasWaited = this.#blocked.has(slot);
     this.#forget(slot);
     this.#slots.hold(slot, lock);
     this.#width = firstWidth;
@@ -126,7 +146,11 @@ export class PermitLine implements CallHandler {
     const [failed] = this.#failed;
     if (failed !== undefined) this.#leave(failed);
     const taker = this.calls.pickTaker(terms, slot);
-    taker?.giveUp(lock);
+    if (taker !== undefined) {
+      this.calls.delete(taker);
+      if (this.calls.size === 0) this.#onEmptied(hasWaited);
+      taker.resolve(lock);
+    } else if (this.#asked.size === 0) this.#endKeeping();
     // Defer new claims so that the callers can start their work first. If no claim is pending,
     // refill immediately, or a drain would consider the line idle and finish.
     if (this.#asked.size > this.#failed.size) this.#coreHandler.atTurnEnd(this.#fill);
@@ -134,9 +158,39 @@ export class PermitLine implements CallHandler {
     if (taker === undefined) void lock.release();
   }
 
+  /**
+   * Keeps the claims only if calls wait repeatedly. A kept claim blocks its slot while this peer is
+   * busy or has crashed, which is not worth it for an occasional call.
+   */
+  #onEmptied(hasWaited: boolean): void {
+    const { life, runtime } = this.#context;
+    const mayKeep = this.#asked.size > cheapClaimsMax && this.#failed.size === 0;
+    if (!mayKeep || life.state !== 'open') return this.#stopAsking();
+    const now = runtime.monotonic();
+    if (hasWaited) {
+      if (now < this.#waitedAt + keepMs) this.#keepsUntil = now + keepMs;
+      this.#waitedAt = now;
+    }
+    if (now >= this.#keepsUntil) return this.#stopAsking();
+    this.#cancelExpiry = after(runtime, this.#keepsUntil - now, () => this.#stopAsking());
+  }
+
+  /** A call cannot take the grant of a claim with different terms, and would lose its turn. */
+  #reuseClaims({ request }: Call): void {
+    this.#endKeeping();
+    const fits = [...this.#asked.values()].every((it) => hasSameTerms(it.request, request));
+    if (!fits) this.#stopAsking();
+  }
+
+  #endKeeping(): void {
+    this.#cancelExpiry?.();
+    this.#cancelExpiry = null;
+  }
+
   readonly #fill = (): void => this.#askMore(this.#shortfall);
 
   #onFailed(slot: number, failures: readonly Failure[]): void {
+    if (this.calls.size === 0) return this.#stopAsking();
     const hasNoQuorum = failures[0]?.reason === 'no-quorum';
     this.#failed.add(slot);
     if (hasNoQuorum && !this.#context.mesh.isDivided) return this.#onOutage(failures);
@@ -164,6 +218,7 @@ export class PermitLine implements CallHandler {
 
   /** Withdraws all claims, and starts over if any calls remain. */
   #stopAsking(): void {
+    this.#endKeeping();
     if (this.#asked.size === 0) return;
     const asking = [...this.#asking()];
     const slots = [...this.#asked.keys()].map((slot) => [slot, this.#blocked.has(slot)] as const);

@@ -41,6 +41,11 @@ export class PermitPools {
     return pool;
   }
 
+  /** Withdraws the claims that no call is waiting for. */
+  withdrawKeptClaims(): void {
+    for (const { line } of [...this.active.values()]) line.withdrawKeptClaims();
+  }
+
   #create(key: string, semaphore: SemaphoreShape): PermitPool {
     const { permits } = semaphore;
     const slots = new Slots(permits, this.#firstSlot(permits), () => {

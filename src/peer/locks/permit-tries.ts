@@ -57,12 +57,31 @@ export class PermitTries {
       // has failed that way, try all remaining slots in one batch, to wait only once more.
       const isSlow = this.#lacksQuorum(first) || this.#lacksQuorum(failures);
       const size = isSlow ? untried.length : (batchSizes[round] ?? Math.max(...batchSizes));
-      const outcome = await this.#tryAny(request, untried.splice(0, size));
+      const outcome = await this.#tryBatch(request, untried.splice(0, size));
       if (outcome instanceof HeldLock) return outcome;
       // One failure per reason is enough to explain the result.
       failures.push(...new Map(outcome.map((failure) => [failure.reason, failure])).values());
     }
     this.#lastFailedSearch = { number, failures };
+    return failures;
+  }
+
+  /**
+   * Tries a slot again if it was granted during the attempt. That grant may have gone to a kept
+   * claim (see permit-line.ts), whose peer releases it at once. Only that peer's own voter sees
+   * such a grant, so each voter can cause one retry.
+   */
+  async #tryBatch(request: ClaimRequest, batch: readonly number[]): Promise<Outcome> {
+    const { mesh, runtime } = this.#context;
+    const failures: Failure[] = [];
+    let slots = batch;
+    for (let retries = 0; slots.length > 0 && retries <= mesh.voters.length; retries++) {
+      const startedAt = runtime.monotonic();
+      const outcome = await this.#tryAny(request, slots);
+      if (outcome instanceof HeldLock) return outcome;
+      failures.push(...outcome);
+      slots = slotsGrantedWithin(runtime.monotonic() - startedAt, outcome);
+    }
     return failures;
   }
 
@@ -100,4 +119,14 @@ export class PermitTries {
       return failure.reason === 'busy' ? !isBusy(failure, quorum) : failure.reason === 'no-quorum';
     });
   }
+}
+
+function slotsGrantedWithin(ms: number, failures: readonly Failure[]): readonly number[] {
+  const names = failures.flatMap((failure) => {
+    if (failure.reason !== 'busy') return [];
+    const { groups, holders } = failure.standing;
+    const isNew = holders.some(({ heldForMs }) => heldForMs !== null && heldForMs < ms);
+    return isNew ? (groups[0]?.names ?? []) : [];
+  });
+  return names.map(slotOf);
 }

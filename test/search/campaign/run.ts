@@ -96,12 +96,16 @@ export class Run extends JudgedRun {
     instance.roundsMax += rounds;
     const ended = kinds[wish.kind](call);
     if (wish.blockMs !== undefined) this.sim.node(id).pause(wish.blockMs);
+    let hasFailed = false;
     await ended.catch((error: unknown) => {
+      hasFailed = true;
       if (this.changes.hasBegun && wish.kind === 'steal' && /allowSteal/.test(`${error}`)) return;
       this.check('crash', isExpected(error, wish), `${wish.kind} on ${id} fails with ${error}`);
     });
     instance.open.delete(wish);
     if (wish.linger !== undefined) await sleep(wish.linger + 1);
+    // Only a granted call on a large semaphore may leave claims, for one second (section 8).
+    if (wish.kind === 'pool' && rounds > 33 && !hasFailed) await sleep(1_000);
     await sleep(1);
     instance.roundsMax -= rounds;
     if (!this.isAlive(peer)) return;

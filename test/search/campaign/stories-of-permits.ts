@@ -65,6 +65,20 @@ export const storiesOfPermits: Readonly<Record<string, Story>> = {
     },
   },
 
+  'permits: nearly full in a healthy mesh': {
+    ...healthy,
+    goal: 'a call waited while more than 32 permits were held',
+    async play(run, nodes) {
+      await nearlyFull(run, nodes, await expectHealth(run));
+    },
+  },
+
+  'permits: nearly full under faults': {
+    goal: 'a permit was lost while calls waited',
+    faults,
+    play: (run, nodes) => nearlyFull(run, nodes, run.leases(0.2)),
+  },
+
   'readers within readers, and writers, in a healthy mesh': {
     ...healthy,
     goal: 'an inner lock outlived its outer lock while a writer waited',
@@ -129,6 +143,26 @@ async function backlog(run: Run, [busy, ...others]: Cast, unitMs: number): Promi
   for (let waves = 4; waves > 0; waves -= 1) {
     await pass(unitMs / 2);
     run.call(random.pick(others.slice(0, 2)), times(random.between(1, 4), short));
+  }
+  await pass(isHealthy ? Infinity : 4 * unitMs);
+}
+
+/** Single calls wait in turn for the last permit, so their peers keep claims between them. */
+async function nearlyFull(run: Run, [holder, ...others]: Cast, unitMs: number): Promise<void> {
+  const { random, sim } = run;
+  const call = { kind: 'pool', names: ['pool'], permits: 40 } as const;
+  const isHealthy = run.permits.findMsMax < Infinity;
+  const pass = (ms: number): Promise<void> => (isHealthy ? watch(run, ms) : sim.sleep(ms));
+  run.call(
+    holder,
+    times(39, () => ({ ...call, holdMs: random.between(9 * unitMs, 12 * unitMs + 2_000) })),
+  );
+  for (let left = 10; left > 0; left -= 1) {
+    await pass(unitMs);
+    const maxHold = random.chance(0.1) ? 9 * unitMs : undefined;
+    const timeout = random.chance(0.1) ? random.between(1, unitMs) : undefined;
+    const holdMs = left === 10 ? 2 * unitMs : unitMs;
+    run.call(random.pick(others.slice(0, 2)), [{ ...call, holdMs, maxHold, timeout }]);
   }
   await pass(isHealthy ? Infinity : 4 * unitMs);
 }
