@@ -29,7 +29,8 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer
  * crashes, its requests stay in the queues until they expire, which can block all permits for one
  * lease period. If a peer's calls keep waiting for a semaphore with more than 33 permits, it stays
- * in the queues for up to a second between calls, and queries show those requests as pending.
+ * in the queues for up to a second between calls. It then still counts as waiting: queries and the
+ * CLI show its requests, and if it crashes or blocks its event loop, it blocks the freed permits.
  *
  * Callers that hold one permit while waiting for another can deadlock. To get a warning about a
  * possible deadlock, either request the second permit from inside the first permit's `request`

@@ -7,7 +7,7 @@
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../api/semaphore.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { callbackOf, nameOf, refuse } from '../options/checks.ts';
+import { callbackOf, isRecord, nameOf, refuse, requireWork } from '../options/checks.ts';
 import type { Calls } from './calls.ts';
 import type { HeldLock } from './held-lock.ts';
 import {
@@ -76,6 +76,7 @@ export function permitCallOf<T>(
   first: unknown,
   second: unknown,
 ): ReturnType<typeof callbackOf<Permit, T>> {
+  if (isRecord(second)) requireWork(first, 'acquire');
   const isCallbackFirst = typeof first === 'function' && typeof second !== 'function';
   return isCallbackFirst ? callbackOf(second, first) : callbackOf(first, second);
 }

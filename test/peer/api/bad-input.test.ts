@@ -414,6 +414,7 @@ testRejected(
     [[], 'the last argument must be a function, received undefined'],
     [[{}, 'y'], 'the last argument must be a function, received "y"'],
     [[noop, { timout: 1 }], 'unknown option "timout"'],
+    [[undefined, {}], '"work" argument must be a function, received undefined'],
     [[noop, 5_000], 'received 5000'],
     [[{ ifAvailable: true }, noop], 'unknown option "ifAvailable"'],
   ],
