@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from 'vitest';
 import type { Grants } from './calls.ts';
-import { verdict } from './goals.ts';
 import { judgeBacklog } from './permits/backlog.ts';
 import { permitFigures } from './permits/figures.ts';
 import type { Raw } from './scale/raw.ts';
@@ -40,25 +39,23 @@ describe('a backlog', () => {
 });
 
 describe('the permit figures', () => {
-  const judge = (name: string, raw: Raw): readonly unknown[] =>
-    permitFigures
-      .filter((figure) => figure.name === name)
-      .flatMap(({ of, goal }) => [of(raw), verdict(goal, of(raw))]);
+  const figuresNamed = (name: string, raw: Raw): readonly unknown[] =>
+    permitFigures.filter((figure) => figure.name === name).map(({ of }) => of(raw));
 
   test.each([
-    [300, 100, 3, 'reached'],
-    [310, 100, 3.1, 'short'],
-    [300, -5, null, 'missing'],
-    [-5, 100, null, 'missing'],
-  ])('a permit of %d µs and a lock of %d µs give %s: %s', (permitUs, lockUs, ...expected) => {
+    [300, 100, 3],
+    [310, 100, 3.1],
+    [300, -5, null],
+    [-5, 100, null],
+  ])('a permit of %d µs and a lock of %d µs give %s', (permitUs, lockUs, ...expected) => {
     const raw = { 'burst1024.permitUs': permitUs, 'burst1024.lockUs': lockUs };
-    expect(judge('burst1024PermitOverLock', raw)).toEqual(expected);
+    expect(figuresNamed('burst1024PermitOverLock', raw)).toEqual(expected);
   });
 
-  test('fall short if a backlog leaves more than a tenth of the permits unused', () => {
+  test('include the share of permits in use under a backlog', () => {
     const raw = { 'backlog32.inUsePercent': 95, 'backlog500.inUsePercent': 89 };
-    expect(judge('backlog32InUsePercent', raw)).toEqual([95, 'reached']);
-    expect(judge('backlog500InUsePercent', raw)).toEqual([89, 'short']);
+    expect(figuresNamed('backlog32InUsePercent', raw)).toEqual([95]);
+    expect(figuresNamed('backlog500InUsePercent', raw)).toEqual([89]);
   });
 
   test.each([
@@ -70,11 +67,11 @@ describe('the permit figures', () => {
       'redis.permitsPerS': plain,
       'redisPipelined.permitsPerS': pipelined,
     };
-    expect(judge('permitsOverRedisSemaphore', raw)).toEqual([0.75, 'short']);
+    expect(figuresNamed('permitsOverRedisSemaphore', raw)).toEqual([0.75]);
   });
 
   test('have no ratio without Redis', () => {
     const raw = { 'lockmesh.permitsPerS': 1_200 };
-    expect(judge('permitsOverRedisSemaphore', raw)).toEqual([null, 'missing']);
+    expect(figuresNamed('permitsOverRedisSemaphore', raw)).toEqual([null]);
   });
 });

@@ -1,7 +1,7 @@
 /** The benchmark computes its ratios from the right figures, and medians from the right rounds. */
 
 import { describe, expect, test } from 'vitest';
-import { ratioNames, ratiosOf, verdictOn } from './ratios.ts';
+import { ratioNames, ratiosOf } from './ratios.ts';
 import { type Medians, Results } from './results.ts';
 
 const medians: Medians = {
@@ -63,15 +63,6 @@ describe('ratios', () => {
     expect(ratios).toMatchObject({ acquireOverRedis: null, pairsOverRedis: null });
     expect(ratios.pairsOverRedlock3).not.toBeNull();
     expect(Object.values(ratiosOf({}))).toEqual(ratioNames.map(() => null));
-  });
-
-  test('get a verdict that depends on whether lower or higher is better', () => {
-    expect(verdictOn('acquireOverFloor', 1.1)).toBe('aim');
-    expect(verdictOn('acquireOverFloor', 1.35)).toBe('reached');
-    expect(verdictOn('acquireOverFloor', 1.6)).toBe('short');
-    expect(verdictOn('pairsOverRedis', 3)).toBe('aim');
-    expect(verdictOn('pairsOverRedis', 1.2)).toBe('short');
-    expect(verdictOn('pairsOverRedis', null)).toBe('missing');
   });
 });
 

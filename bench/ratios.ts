@@ -2,7 +2,6 @@
  * The ratios by which lockmesh is judged. `null` where a figure is missing.
  */
 
-import { type Goal, verdict } from './goals.ts';
 import type { MeasureName } from './measure-names.ts';
 import type { Figures, Medians } from './results.ts';
 import type { SystemName } from './system-names.ts';
@@ -73,34 +72,6 @@ export function ratiosOf(
     aloneImportMs: alone.importMs ?? Number.NaN,
     aloneFirstLockMs: alone.firstLockMs ?? Number.NaN,
   });
-}
-
-export const goals: Readonly<Record<RatioName, Goal>> = {
-  acquireOverFloor: { reach: 1.35, aim: 1.15, atMost: true },
-  acquireOverRedis: { reach: 0.9, aim: 0.6, atMost: true },
-  pairsOverBatchedFloor: { reach: 0.7, aim: 0.85, atMost: false },
-  pairsOverRedis: { reach: 1.3, aim: 3, atMost: false },
-  pairsOverRedlock3: { reach: 6, aim: 12, atMost: false },
-  contendedOverCentral: { reach: 1, aim: 1.5, atMost: false },
-  jain: { reach: 0.99, aim: 0.99, atMost: false },
-  maxOverMin: { reach: 1.2, aim: 1.2, atMost: true },
-  handoffOverOneWay: { reach: 3, aim: 1.5, atMost: true },
-  cpuOverRedlock3: { reach: 0.4, aim: 0.15, atMost: true },
-  waiters10kOver10: { reach: 0.7, aim: 0.95, atMost: false },
-  pairOverRedis: { reach: 0.9, aim: 0.6, atMost: true },
-  pairsOverPipelinedRedis: { reach: 3, aim: 4, atMost: false },
-  contendedSlowestOverFastest: { reach: 0.7, aim: null, atMost: false },
-  fiveAcquireOverFloor: { reach: 1.4, aim: 1.2, atMost: true },
-  fiveP99OverP50: { reach: 4, aim: 3, atMost: true },
-  fiveContendedOverThree: { reach: 0.7, aim: 0.9, atMost: false },
-  aloneCachedOverMutex: { reach: 4, aim: null, atMost: false },
-  aloneImportMs: { reach: 60, aim: null, atMost: true },
-  aloneFirstLockMs: { reach: 5, aim: null, atMost: true },
-};
-
-/** `missing`, `short`, `reached`, or the `aim` met. */
-export function verdictOn(name: RatioName, ratio: number | null): string {
-  return verdict(goals[name], ratio);
 }
 
 function allOrNull(ratios: Readonly<Record<RatioName, number>>): Ratios {

@@ -2,10 +2,9 @@
  * The figures of a run as text, for people.
  */
 
-import { goalText } from './goals.ts';
 import type { MeasureName } from './measure-names.ts';
 import type { LifeFigures } from './measures/life.ts';
-import { goals, type RatioName, type Ratios, ratioNames, verdictOn } from './ratios.ts';
+import { type RatioName, type Ratios, ratioNames } from './ratios.ts';
 import type { Figures, Medians, Results } from './results.ts';
 import { systemNames } from './system-names.ts';
 import { aligned, fixed } from './text.ts';
@@ -76,20 +75,10 @@ export function tablesOf(medians: Medians): readonly string[] {
   });
 }
 
-/** The ratios, each with its range over the rounds and with what it is to be. */
+/** The ratios, each with its range over the rounds. */
 export function ratioTable(ratios: Ratios, byRound: readonly Ratios[]): string {
-  const rows = ratioNames.map((name) => {
-    const goal = goals[name];
-    return [
-      name,
-      show(ratios[name]),
-      rangeOf(name, byRound),
-      goalText(goal.reach, goal),
-      goalText(goal.aim, goal),
-      verdictOn(name, ratios[name]),
-    ];
-  });
-  const headings = ['', 'median', 'rounds', 'reach', 'aim', ''];
+  const rows = ratioNames.map((name) => [name, show(ratios[name]), rangeOf(name, byRound)]);
+  const headings = ['', 'median', 'rounds'];
   return `lockmesh with 3 voters, with five, and alone\n${aligned([headings, ...rows])}`;
 }
 

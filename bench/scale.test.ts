@@ -1,8 +1,7 @@
-/** The `scale` suite computes its figures from raw measurements, and compares them with goals. */
+/** The `scale` suite computes its figures from raw measurements. */
 
 import { describe, expect, test } from 'vitest';
-import { goalText, verdict } from './goals.ts';
-import { figureGoals, figureNames, figuresOf, messagesName, pairsName } from './scale/figures.ts';
+import { figureNames, figuresOf, messagesName, pairsName } from './scale/figures.ts';
 import { mediansOf, merged, type Raw } from './scale/raw.ts';
 import { figureTable } from './scale/report.ts';
 
@@ -56,32 +55,10 @@ describe('figures', () => {
     expect(Object.values(figuresOf({}))).toEqual(figureNames.map(() => null));
   });
 
-  test('are compared with their required value, and with their optional stretch goal', () => {
-    const verdicts = figureNames.map((name) => verdict(figureGoals[name], figuresOf(raw)[name]));
-    expect(verdicts).toEqual([
-      'reached',
-      'reached',
-      'aim',
-      'reached',
-      'reached',
-      'aim',
-      'short',
-      'reached',
-      'aim',
-      'reached',
-      'reached',
-      'reached',
-      'reached',
-    ]);
-    expect(verdict(figureGoals.pairs7Over3, 0.39)).toBe('short');
-    expect(verdict(figureGoals.pairs7Over3, null)).toBe('missing');
-  });
-
-  test('appear in a table with their goals', () => {
+  test('appear in a table', () => {
     const table = figureTable(figuresOf(raw), [figuresOf(raw), figuresOf({})]);
-    expect(table).toMatch(/cached lock.* 400,000 .*≥ 300,000 +≥ 1,000,000 +reached/);
-    expect(table).toMatch(/per waiter.* 1,600 .*≤ 1,500 +≤ 600 +short/);
-    expect(goalText(null, figureGoals.pairs7Over3)).toBe('');
+    expect(table).toMatch(/cached lock.* 400,000/);
+    expect(table).toMatch(/per waiter.* 1,600/);
   });
 });
 

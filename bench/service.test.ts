@@ -5,7 +5,7 @@ import type { LockClient } from './clients/lock-client.ts';
 import { correctedHoldMs } from './service/delay.ts';
 import { pacedTable, serviceFigures } from './service/figures.ts';
 import { runPaced } from './service/loops.ts';
-import { judgeRounds } from './steps.ts';
+import { summarizeRounds } from './steps.ts';
 
 describe('the ratios', () => {
   const round = {
@@ -20,21 +20,21 @@ describe('the ratios', () => {
   };
 
   test('compare p50, or p99 in the setting with busy neighbors', () => {
-    expect(judgeRounds('', serviceFigures, [round]).summary.figures).toEqual({
-      localP50OverRedis: { figure: 1.5, reach: 1.5, aim: 1, verdict: 'reached' },
-      delayedP50OverRedis: { figure: 0.5, reach: 0.7, aim: 0.55, verdict: 'aim' },
-      busyP99OverRedis: { figure: 4, reach: 3, aim: 1, verdict: 'short' },
+    expect(summarizeRounds('', serviceFigures, [round]).summary.figures).toEqual({
+      localP50OverRedis: 1.5,
+      delayedP50OverRedis: 0.5,
+      busyP99OverRedis: 4,
     });
   });
 
   test('are missing without Redis', () => {
-    const { summary } = judgeRounds('', serviceFigures, [{ 'local.lockmesh-3.pairP50Ms': 3 }]);
-    expect(summary.figures.localP50OverRedis?.verdict).toBe('missing');
+    const { summary } = summarizeRounds('', serviceFigures, [{ 'local.lockmesh-3.pairP50Ms': 3 }]);
+    expect(summary.figures.localP50OverRedis).toBeNull();
   });
 
   test('are shown with their range across the rounds, as are the latencies', () => {
     const rounds = [round, { ...round, 'local.lockmesh-3.pairP50Ms': 5 }];
-    expect(judgeRounds('', serviceFigures, rounds).table).toMatch(/2\.000 +1\.500 to 2\.500/);
+    expect(summarizeRounds('', serviceFigures, rounds).table).toMatch(/2\.000 +1\.500 to 2\.500/);
     const table = pacedTable('local', ['lockmesh-3', 'redlock-3'], rounds);
     expect(table).toMatch(/lockmesh-3 +4\.00 +3\.00 to 5\.00/);
     expect(table).not.toContain('redlock-3');

@@ -2,9 +2,8 @@
  * A round of a suite as a list of steps, and the summary of such rounds.
  */
 
-import { type Goal, type Judged, judged } from './goals.ts';
 import { mediansOf, type Raw } from './scale/raw.ts';
-import { goalTable } from './scale/report.ts';
+import { summaryTable } from './scale/report.ts';
 import type { Stage } from './stage.ts';
 
 /** One load on one system. Its name is the prefix of its figures. */
@@ -13,19 +12,18 @@ export interface Step {
   readonly take: () => Promise<object>;
 }
 
-/** A figure with a goal. */
+/** A figure that is calculated from raw measurements. */
 export interface Figure {
   /** The key in the line of JSON. */
   readonly name: string;
   readonly title: string;
-  readonly goal: Goal;
   /** `null` if a measurement is missing. */
   readonly of: (raw: Raw) => number | null;
 }
 
 /** The content of the line of JSON. */
 export interface Summary {
-  readonly figures: Readonly<Record<string, Judged>>;
+  readonly figures: Readonly<Record<string, number | null>>;
   readonly medians: Raw;
 }
 
@@ -51,8 +49,8 @@ export async function takeRound(
   return found;
 }
 
-/** The figures of the medians with their verdicts: for the line of JSON, and as a table. */
-export function judgeRounds(
+/** The figures of the medians: for the line of JSON, and as a table. */
+export function summarizeRounds(
   heading: string,
   figures: readonly Figure[],
   rounds: readonly Raw[],
@@ -63,14 +61,14 @@ export function judgeRounds(
     figure: of(medians),
     rounds: rounds.flatMap((round) => of(round) ?? []),
   }));
-  const verdicts = rows.map(({ name, goal, figure }) => [name, judged(goal, figure)] as const);
+  const entries = rows.map(({ name, figure }) => [name, figure] as const);
   return {
-    summary: { figures: Object.fromEntries(verdicts), medians },
-    table: goalTable(heading, rows),
+    summary: { figures: Object.fromEntries(entries), medians },
+    table: summaryTable(heading, rows),
   };
 }
 
-/** A cost can be negative after a subtraction on a busy machine. It must not meet a goal. */
+/** A cost can be negative after a subtraction on a busy machine. It then has no ratio. */
 export function ratio(of = 0, to = 0): number | null {
   return of > 0 && to > 0 ? of / to : null;
 }

@@ -1,5 +1,5 @@
 /**
- * The figures of the suite permits: their loads, how they are calculated, and their goals.
+ * The figures of the suite permits: their loads, and how they are calculated.
  */
 
 import { type Figure, ratio } from '../steps.ts';
@@ -27,7 +27,6 @@ export const permitFigures: readonly Figure[] = [
     return {
       name: `${name}PermitOverLock`,
       title: `CPU, free permit ÷ free lock: ${patternTitles[pattern]}, ${counted(permits)}`,
-      goal: { reach: 3, aim: null, atMost: true },
       of: (raw) => ratio(raw[`${name}.permitUs`], raw[`${name}.lockUs`]),
     };
   }),
@@ -35,14 +34,12 @@ export const permitFigures: readonly Figure[] = [
     ({ permits }): Figure => ({
       name: `backlog${permits}InUsePercent`,
       title: `% of permits in use under a backlog: ${counted(permits)}`,
-      goal: { reach: 90, aim: null, atMost: false },
       of: (raw) => raw[`backlog${permits}.inUsePercent`] ?? null,
     }),
   ),
   {
     name: 'permitsOverRedisSemaphore',
     title: 'permits/s ÷ redis-semaphore: 300 callers, 32 permits',
-    goal: { reach: 1, aim: null, atMost: false },
     of: (raw) => {
       const rivals = ['redis', 'redisPipelined'].map((name) => raw[`${name}.permitsPerS`]);
       return ratio(raw['lockmesh.permitsPerS'], Math.max(...rivals.map((rate) => rate ?? 0)));

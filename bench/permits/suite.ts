@@ -10,7 +10,7 @@ import type { Raw } from '../scale/raw.ts';
 import { rawTable } from '../scale/report.ts';
 import { startRedis } from '../servers/services.ts';
 import type { Stage } from '../stage.ts';
-import { judgeRounds, type Step, type Summary, takeRound } from '../steps.ts';
+import { type Step, type Summary, summarizeRounds, takeRound } from '../steps.ts';
 import { missingFor, skippedLine, startClients } from '../systems.ts';
 import { type BacklogTimes, measureBacklog } from './backlog.ts';
 import { backlogLoads, freeLoads, permitFigures, rateLoad } from './figures.ts';
@@ -45,7 +45,7 @@ export async function runPermits(flags: PermitFlags, { say }: Stage): Promise<Su
     }
   });
   const heading = flags.quick ? 'Permits (quick: no warm-up, so unreliable)' : 'Permits';
-  const { summary, table } = judgeRounds(heading, permitFigures, rounds);
+  const { summary, table } = summarizeRounds(heading, permitFigures, rounds);
   say(`\n${rawTable(summary.medians, rounds)}`);
   say(`\n${table}`);
   return summary;

@@ -1,8 +1,7 @@
 /**
- * The figures of the suite scale: how they are made of what was found, and what they are to be.
+ * The figures of the suite scale: how they are made of what was found.
  */
 
-import type { Goal } from '../goals.ts';
 import type { Raw } from './raw.ts';
 
 export const figureNames = [
@@ -23,22 +22,6 @@ export const figureNames = [
 
 export type FigureName = (typeof figureNames)[number];
 export type Figures = Readonly<Record<FigureName, number | null>>;
-
-export const figureGoals: Readonly<Record<FigureName, Goal>> = {
-  lingeringPairsPerS: { reach: 300_000, aim: 1_000_000, atMost: false },
-  handOverOverFresh: { reach: 1.3, aim: 1.1, atMost: true },
-  messages9Replicas3Over3: { reach: 0.4, aim: 0.34, atMost: true },
-  pairs7Over3: { reach: 0.4, aim: null, atMost: false },
-  pairs7Replicas3Over3: { reach: 0.75, aim: null, atMost: false },
-  bytesPerHeldLock: { reach: 1_000, aim: 400, atMost: true },
-  bytesPerWaiter: { reach: 1_500, aim: 600, atMost: true },
-  idleCpuHolding100kOverNone: { reach: 1.5, aim: 1.1, atMost: true },
-  acquireHolding100kOverNone: { reach: 1.2, aim: 1.05, atMost: true },
-  cpuMsFor2kJobs: { reach: 500, aim: null, atMost: true },
-  cpu5kJobsOver2k: { reach: 3, aim: 2.5, atMost: true },
-  cpuSchedulesOverSingletons: { reach: 2, aim: null, atMost: true },
-  megabytesFor2kSchedules: { reach: 100, aim: null, atMost: true },
-};
 
 /** What the figures are called for people. */
 export const figureTitles: Readonly<Record<FigureName, string>> = {

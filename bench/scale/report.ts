@@ -2,9 +2,8 @@
  * The figures of the suite scale and others as text, for people.
  */
 
-import { type Goal, goalText, verdict } from '../goals.ts';
 import { aligned, fixed } from '../text.ts';
-import { type Figures, figureGoals, figureNames, figureTitles } from './figures.ts';
+import { type Figures, figureNames, figureTitles } from './figures.ts';
 import type { Raw } from './raw.ts';
 
 /** What the figures are made of: the medians, and the range over the rounds. */
@@ -16,34 +15,25 @@ export function rawTable(medians: Raw, rounds: readonly Raw[], heading = 'Found'
   return `${heading}\n${aligned([['', 'median', 'rounds'], ...rows])}`;
 }
 
-/** The figures, each with its range over the rounds and with what it is to be. */
+/** The figures, each with its range over the rounds. */
 export function figureTable(figures: Figures, rounds: readonly Figures[]): string {
   const rows = figureNames.map((name) => ({
     title: figureTitles[name],
-    goal: figureGoals[name],
     figure: figures[name],
     rounds: rounds.flatMap((round) => round[name] ?? []),
   }));
-  return goalTable('Scale', rows);
+  return summaryTable('Scale', rows);
 }
 
-interface GoalRow {
+interface SummaryRow {
   readonly title: string;
-  readonly goal: Goal;
   readonly figure: number | null;
   readonly rounds: readonly number[];
 }
 
-export function goalTable(heading: string, rows: readonly GoalRow[]): string {
-  const cells = rows.map(({ title, goal, figure, rounds }) => [
-    title,
-    shown(figure),
-    rangeOf(rounds),
-    goalText(goal.reach, goal),
-    goalText(goal.aim, goal),
-    verdict(goal, figure),
-  ]);
-  return `${heading}\n${aligned([['', 'median', 'rounds', 'reach', 'aim', ''], ...cells])}`;
+export function summaryTable(heading: string, rows: readonly SummaryRow[]): string {
+  const cells = rows.map(({ title, figure, rounds }) => [title, shown(figure), rangeOf(rounds)]);
+  return `${heading}\n${aligned([['', 'median', 'rounds'], ...cells])}`;
 }
 
 function rangeOf(values: readonly number[]): string {

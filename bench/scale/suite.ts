@@ -4,9 +4,8 @@
  */
 
 import type { ScaleFlags } from '../flags.ts';
-import { type Judged, judged } from '../goals.ts';
 import type { Stage } from '../stage.ts';
-import { type FigureName, figureGoals, figureNames, figuresOf } from './figures.ts';
+import { type Figures, figuresOf } from './figures.ts';
 import { measureJobs, measureSchedules } from './jobs.ts';
 import { measureMany, measureMemory } from './many.ts';
 import type { ScaleMeasure } from './names.ts';
@@ -17,7 +16,7 @@ import { measureMessages, measureThroughput } from './voters.ts';
 
 /** What the line of JSON tells. */
 interface ScaleSummary {
-  readonly figures: Readonly<Record<FigureName, Judged>>;
+  readonly figures: Figures;
   readonly medians: Raw;
 }
 
@@ -59,6 +58,5 @@ export async function runScale(flags: ScaleFlags, { say }: Stage): Promise<Scale
   const figures = figuresOf(medians);
   say(`\n${rawTable(medians, found)}`);
   say(`\n${figureTable(figures, found.map(figuresOf))}`);
-  const told = figureNames.map((name) => [name, judged(figureGoals[name], figures[name])]);
-  return { figures: Object.fromEntries(told) as ScaleSummary['figures'], medians };
+  return { figures, medians };
 }

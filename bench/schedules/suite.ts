@@ -62,6 +62,5 @@ export async function runSchedules(
   });
   const head = ['in ms', 'longest turn', baseline, 'CPU', baseline, 'CPU ratio', 'CPU per job'];
   say(`\n${aligned([head, ...rows])}`);
-  say('Goals for 2,000 jobs: no turn over 500 ms, and a CPU ratio of at most 1.1.');
   return { medians };
 }

@@ -1,5 +1,5 @@
 /**
- * The figures of the suite service: their goals, and their tables.
+ * The figures of the suite service: their ratios, and their tables.
  */
 
 import { mediansOf, type Raw } from '../scale/raw.ts';
@@ -14,16 +14,15 @@ export const settingTitles: Readonly<Record<Setting, string>> = {
   busy: 'busy neighbours',
 };
 
-const goals = [
-  { setting: 'local', share: 'P50', reach: 1.5, aim: 1 },
-  { setting: 'delayed', share: 'P50', reach: 0.7, aim: 0.55 },
-  { setting: 'busy', share: 'P99', reach: 3, aim: 1 },
+const compared = [
+  { setting: 'local', share: 'P50' },
+  { setting: 'delayed', share: 'P50' },
+  { setting: 'busy', share: 'P99' },
 ] as const;
 
-export const serviceFigures: readonly Figure[] = goals.map(({ setting, share, reach, aim }) => ({
+export const serviceFigures: readonly Figure[] = compared.map(({ setting, share }) => ({
   name: `${setting}${share}OverRedis`,
   title: `${settingTitles[setting]}, ${share.toLowerCase()}`,
-  goal: { reach, aim, atMost: true },
   of: (raw) =>
     ratio(raw[`${setting}.lockmesh-3.pair${share}Ms`], raw[`${setting}.redis.pair${share}Ms`]),
 }));

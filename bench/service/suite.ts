@@ -7,7 +7,7 @@ import type { ServiceFlags } from '../flags.ts';
 import { direct } from '../ports.ts';
 import type { Raw } from '../scale/raw.ts';
 import type { Stage } from '../stage.ts';
-import { judgeRounds, type Step, type Summary, takeRound } from '../steps.ts';
+import { type Step, type Summary, summarizeRounds, takeRound } from '../steps.ts';
 import { missingFor, routedStarts, skippedLine, systemOf } from '../systems.ts';
 import { startDelay } from './delay.ts';
 import { delayLine, pacedTable, serviceFigures, settingTitles } from './figures.ts';
@@ -34,7 +34,7 @@ export async function runService(flags: ServiceFlags, { say }: Stage): Promise<S
   });
   const caveat = flags.quick ? ' (quick, so unreliable)' : '';
   const heading = `Acquire and release, lockmesh-3 ÷ redis${caveat}`;
-  const { summary, table } = judgeRounds(heading, serviceFigures, rounds);
+  const { summary, table } = summarizeRounds(heading, serviceFigures, rounds);
   for (const setting of flags.measures) {
     say(`\n${flags.pairs} free locks, 50 a second, in fresh processes: ${settingTitles[setting]}`);
     say(pacedTable(setting, systems, rounds));
