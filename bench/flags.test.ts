@@ -89,7 +89,7 @@ describe('flags of the permits suite', () => {
   test('default to three rounds of everything', () => {
     expect(parseFlags(['--suite', 'permits'])).toEqual({
       json: false,
-      measures: ['free', 'backlog', 'rate'],
+      measures: ['free', 'backlog', 'rate', 'capacity'],
       quick: false,
       rounds: 3,
       suite: 'permits',

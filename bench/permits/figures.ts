@@ -19,6 +19,22 @@ export const backlogLoads: readonly BacklogLoad[] = [32, 500].map((permits) => (
 
 export const rateLoad: BacklogLoad = { permits: 32, callers: 300, workMs: 20 };
 
+export const capacityLoads = [
+  { name: 'nearlyFull', title: 'nearly full', callers: 204 },
+  { name: 'halfEmpty', title: 'half empty', callers: 100 },
+] as const;
+
+const capacityBaselines = [
+  { key: 'redis', name: 'RedisSemaphore', title: 'redis-semaphore' },
+  { key: 'released', name: 'Released', title: 'last release' },
+];
+
+const capacityCosts = [
+  { key: 'cpuPerCallMs', name: 'Cpu', title: 'CPU per call' },
+  { key: 'waitP99Ms', name: 'WaitP99', title: 'p99 wait' },
+  { key: 'waitMeanMs', name: 'WaitMean', title: 'mean wait' },
+];
+
 const patternTitles = { series: 'sequential', burst: 'all at once' };
 
 export const permitFigures: readonly Figure[] = [
@@ -45,6 +61,21 @@ export const permitFigures: readonly Figure[] = [
       return ratio(raw['lockmesh.permitsPerS'], Math.max(...rivals.map((rate) => rate ?? 0)));
     },
   },
+  ...capacityLoads.flatMap((load) =>
+    capacityBaselines.flatMap((baseline) =>
+      capacityCosts.map(
+        (cost): Figure => ({
+          name: `${load.name}${cost.name}Over${baseline.name}`,
+          title: `${cost.title} ÷ ${baseline.title}: ${load.title}`,
+          of: (raw) =>
+            ratio(
+              raw[`${load.name}.current.${cost.key}`],
+              raw[`${load.name}.${baseline.key}.${cost.key}`],
+            ),
+        }),
+      ),
+    ),
+  ),
 ];
 
 function counted(permits: number): string {

@@ -13,6 +13,7 @@ import type { Stage } from '../stage.ts';
 import { type Step, type Summary, summarizeRounds, takeRound } from '../steps.ts';
 import { missingFor, skippedLine, startClients } from '../systems.ts';
 import { type BacklogTimes, measureBacklog } from './backlog.ts';
+import { startCapacity } from './capacity.ts';
 import { backlogLoads, freeLoads, permitFigures, rateLoad } from './figures.ts';
 import { type FreeTimes, measureFree } from './free.ts';
 
@@ -41,7 +42,9 @@ export async function runPermits(flags: PermitFlags, { say }: Stage): Promise<Su
     // The warm-up is a whole round. A quick run has no time for it.
     if (!flags.quick) await takeRound('permits, warm-up', steps, say);
     for (let round = 1; round <= flags.rounds; round += 1) {
-      rounds.push(await takeRound(`permits, round ${round} of ${flags.rounds}`, steps, say));
+      // Alternating the order spreads any drift in the machine's speed over all systems.
+      const ordered = round % 2 === 1 ? steps : [...steps].reverse();
+      rounds.push(await takeRound(`permits, round ${round} of ${flags.rounds}`, ordered, say));
     }
   });
   const heading = flags.quick ? 'Permits (quick: no warm-up, so unreliable)' : 'Permits';
@@ -83,6 +86,7 @@ async function startSteps(
         take: () => measureBacklog(system, rateLoad, rate),
       }),
     ),
+    capacity: measures.includes('capacity') ? await startCapacity(stage, quick) : [],
   };
   return measures.flatMap((name) => steps[name]);
 }
