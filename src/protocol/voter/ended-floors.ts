@@ -67,6 +67,8 @@ export class EndedFloors {
 
   restore(snapshot: readonly EndedBucket[]): void {
     for (const { bucket, shared, exclusive } of snapshot) {
+      // raise() takes the mode of the ended round, but a floor is named after the claims it limits.
+      // Only an exclusive round raises the shared floor. A shared round raises just the other one.
       this.raise(bucket, 'exclusive', shared);
       this.raise(bucket, 'shared', exclusive);
     }
