@@ -152,12 +152,6 @@ export function admits({ configuration, target, foundedAt }: KnownState, peer: P
   return foundedAt === undefined || (takes(configuration) && takes(target ?? configuration));
 }
 
-/** Whether the voters that pass `test` are a quorum of a configuration (protocol section 12). */
-export function isQuorumOf(options: MeshOptions, test: (voter: PeerId) => boolean): boolean {
-  const { voters, replicas, quorum } = options;
-  return voters.filter(test).length >= voters.length - replicas + quorum;
-}
-
 /** Whether a voter is in the group of any of these resources. */
 export function decidesOn(
   mesh: MeshFacts,

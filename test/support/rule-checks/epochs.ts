@@ -8,13 +8,9 @@ import type { MeshOptions } from '../../../src/protocol/model/configuration.ts';
 import { Checker } from '../../../src/sim/checks/checker.ts';
 import { describeCore } from '../../../src/sim/checks/wording.ts';
 import type { CoreView, LinkView } from '../../../src/sim/model/core-view.ts';
-import {
-  compareKnown,
-  isAlike,
-  isQuorumOf,
-  type KnownState,
-} from '../../../src/sim/model/mesh-facts.ts';
+import { compareKnown, isAlike, type KnownState } from '../../../src/sim/model/mesh-facts.ts';
 import { hasSentAll, type MeshModel } from '../../../src/sim/model/mesh-model.ts';
+import { isQuorumOf } from './quorum.ts';
 
 export class Epochs extends Checker {
   /** The options that each epoch and each ballot stands for, in each mesh. */

@@ -11,8 +11,9 @@ import {
 import type { PeerId } from '../../../../src/protocol/model/ids.ts';
 import type { State } from '../../../../src/protocol/model/message.ts';
 import type { CoreView, LinkView } from '../../../../src/sim/model/core-view.ts';
-import { compareKnown, isQuorumOf, type MeshFacts } from '../../../../src/sim/model/mesh-facts.ts';
+import { compareKnown, type MeshFacts } from '../../../../src/sim/model/mesh-facts.ts';
 import { textOf } from '../epochs.ts';
+import { isQuorumOf } from '../quorum.ts';
 import {
   areVotesDropped,
   isLeaseOver,

@@ -17,11 +17,11 @@ import {
   compareKnown,
   isInitialState,
   isOtherMesh,
-  isQuorumOf,
   type KnownState,
 } from '../../../../src/sim/model/mesh-facts.ts';
 import type { MeshModel } from '../../../../src/sim/model/mesh-model.ts';
 import { isOwnState, textOf } from '../epochs.ts';
+import { isQuorumOf } from '../quorum.ts';
 import { sameStateAt, votesAt } from '../recovery-facts.ts';
 import { hasTenure } from '../vote-counting.ts';
 import { SavedSteps } from './saved-steps.ts';
