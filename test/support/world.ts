@@ -24,32 +24,32 @@ interface PendingTimer {
   readonly callback: () => void;
 }
 
-/** What is particular to the machine of one peer. */
+/** Settings for the simulated host of one peer. */
 export interface Place {
   readonly storage?: Storage | null;
   readonly runDirectory?: Directory;
-  /** How far ahead its wall clock is of the others'. */
+  /** How far this host's wall clock is ahead of the world's wall clock. */
   readonly wallOffsetMs?: number;
-  /** Sees the steps of its cores. */
+  /** Observes each step of the peer's protocol cores. */
   readonly watcher?: StepWatcher | null;
-  /** Tells what was garbage-collected. */
+  /** Reports garbage-collected objects. */
   readonly collector?: Collector | null;
   /** Whether its peer answers observers. */
   readonly isObservable?: boolean;
-  /** Whether only proposals change its mesh, and its options are no wish. */
+  /** If true, only explicit proposals change the configuration. The peer's options do not. */
   readonly hasUniqueIds?: boolean;
 }
 
 export class World {
   readonly network: ManualNetwork = new ManualNetwork();
   readonly random: Stream = new Stream(1);
-  /** What the monotonic clock shows. */
+  /** The current monotonic time, in milliseconds. */
   now = 1_000.25;
-  /** What the wall clock shows when the monotonic one shows 0. */
+  /** The wall-clock time at monotonic time 0. */
   wallAtZero: number = Date.UTC(2026, 0, 1);
   readonly timers: Set<PendingTimer> = new Set();
   #turnEnds: (() => void)[] = [];
-  /** Whether even turns end only when the test says so. */
+  /** If true, end-of-turn callbacks run only when the test calls `step` or `settle`. */
   #isStepping = false;
 
   runtime(machine: string, place: Place = {}): Runtime {
@@ -72,7 +72,7 @@ export class World {
     };
   }
 
-  /** Lets happen all that needs no time. */
+  /** Delivers messages and runs callbacks until none are pending, without advancing the clock. */
   async settle(): Promise<void> {
     this.#isStepping = false;
     for (let quiet = 0; quiet < 2; quiet++) {
@@ -82,7 +82,7 @@ export class World {
     }
   }
 
-  /** Lets the next thing happen that needs no time; `false` when there is none. */
+  /** Runs one end-of-turn callback or network delivery. Returns `false` if none is pending. */
   async step(): Promise<boolean> {
     this.#isStepping = true;
     const end = this.#turnEnds.shift();
@@ -92,7 +92,7 @@ export class World {
     return isMore;
   }
 
-  /** Lets time pass, and all that comes with it happen. */
+  /** Advances the clock, running due timers in order and delivering their messages. */
   async advance(ms: number): Promise<void> {
     const end = this.now + ms;
     await this.settle();
@@ -105,7 +105,7 @@ export class World {
     this.now = end;
   }
 
-  /** The result of a call, which must have settled once `ms` have passed. */
+  /** Advances the clock by `ms` and returns the call's result. Throws if it is still pending. */
   async run<T>(call: T, ms = 0): Promise<Awaited<T>> {
     const outcome = Promise.allSettled([call]);
     if (ms > 0) await this.advance(ms);
@@ -113,18 +113,18 @@ export class World {
     return await call;
   }
 
-  /** Lets everything rest for a while: no timer rings, as when the event loop is blocked. */
+  /** Advances the clock without running timers, as if the event loop were blocked. */
   stall(ms: number): void {
     this.now += ms;
   }
 
-  /** By itself if the test does not settle: a call that waits for its message to leave goes on. */
+  /** Queues a callback. It runs even without `settle`, so awaiting a send does not hang. */
   #atEndOfTurn(callback: () => void): void {
     this.#turnEnds.push(callback);
     setImmediate(() => this.#isStepping || this.#endTurns());
   }
 
-  /** @returns whether there were any */
+  /** Runs the pending end-of-turn callbacks, and returns whether there were any. */
   #endTurns(): boolean {
     const ends = this.#turnEnds;
     this.#turnEnds = [];
@@ -144,7 +144,7 @@ export class World {
   }
 }
 
-/** A peer in `world` that is silent in the log. */
+/** Opens a peer in `world`, with logging disabled by default. */
 export async function openPeer(
   world: World,
   options: PeerOptions = {},
@@ -206,7 +206,7 @@ export function meshOfThree(
   return meshOf(['a', 'b', 'c'], options, place);
 }
 
-/** The frames that a linked peer sends from now on. The list grows. */
+/** Returns a live list of the frames that a connected peer sends from now on. */
 export function framesFrom(world: World, id: string): (Frame & { to: string })[] {
   const frames: (Frame & { to: string })[] = [];
   world.network.onSend = ({ from, to, bytes }) => {
@@ -232,7 +232,7 @@ export async function isSettled(world: World, promise: Promise<unknown>): Promis
 /** Keeps bytes in memory, as a disk would. */
 export class Disk implements Storage {
   bytes: Uint8Array | undefined;
-  /** Why nothing can be written; `undefined` when it can. */
+  /** If set, `save` rejects with this error. */
   fault: Error | undefined;
   saves = 0;
 

@@ -25,7 +25,7 @@ export interface JobPlan {
   readonly overlap: boolean;
 }
 
-/** Times are true times. */
+/** One call to the job. `atMs` and `endedMs` use the simulator's clock, not a process's clock. */
 interface Call {
   readonly process: SimProcess;
   readonly due: number;
@@ -46,7 +46,7 @@ export class Job {
     this.#terms = terms;
   }
 
-  /** Whether a call says which fire it is for. */
+  /** Whether each call identifies its occurrence. */
   get isNamed(): boolean {
     return ['due', 'text', 'coordinator'].includes(this.plan.kind);
   }
@@ -74,7 +74,7 @@ export class Job {
       call.end = { atMs: terms.sim.now, hasFailed: process.signal.aborted };
     } catch (error) {
       call.end = { atMs: terms.sim.now, hasFailed: true };
-      // Only a text needs a new record for each fire.
+      // Only a string key needs a new record for each occurrence.
       const isFull = error instanceof OverloadedError && this.plan.kind === 'text';
       reach(terms.sim, 'a voter had no room for a fire', isFull);
       const isExcused = isFull || mayFail(terms, process, error);
@@ -82,7 +82,7 @@ export class Job {
     }
   }
 
-  /** @param spared how many fires without a time the story's deploys may cost */
+  /** @param spared how many occurrences without a due time may be missed during deployments */
   judge(spared: number): void {
     this.#check(!this.isBusy, 'has a call that never settles');
     const fires = this.fires.map((due) => this.#calls.filter((call) => call.due === due));
@@ -141,7 +141,7 @@ export class Job {
     this.#check(again === undefined || mayRepeat(this.#terms), twice);
     if (first !== undefined || skipped.length === 0) return;
     const isOverlap = calls.some((call) => this.#meetsRun(call));
-    // A peer that closes in order takes its run back.
+    // A peer that shuts down gracefully withdraws its run.
     const isSteady = this.#terms.faultLevel === 'steady';
     const hasFailed = calls.some((call) => isCutShort(call) && !(isSteady && call.end));
     reach(sim, 'a fire was skipped for an overlap', isOverlap && !hasFailed);
@@ -149,7 +149,7 @@ export class Job {
     this.#check(isOverlap || hasFailed, `skips occurrence ${skipped[0]?.due} on all instances`);
   }
 
-  /** Intervals have no common fires, so their first and their last may count or not. */
+  /** Intervals are not aligned across processes, so their run count may be off by one. */
   #judgeCount(fires: readonly (readonly Call[])[], spared: number): void {
     const { runs } = this;
     const edge = this.plan.kind === 'interval' ? 1 : 0;
@@ -178,7 +178,7 @@ export class Job {
   }
 }
 
-/** Whether a call may have recorded its fire, and has failed before its work. */
+/** Whether a call may have recorded its occurrence, but failed before starting its work. */
 function isCutShort({ end, work }: Call): boolean {
   return work === null && end?.hasFailed !== false;
 }

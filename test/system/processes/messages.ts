@@ -1,21 +1,21 @@
-/** What a process and its parent send each other. */
+/** Messages between a child process and its parent. */
 
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import type { HistoryOperation } from '../../../src/sim/history/index.ts';
 import type { Loss, Span } from './losses.ts';
 
-/** The argument of a process. */
+/** The configuration that a child process receives at startup. */
 export interface Setup {
   readonly peers: readonly PeerOptions[];
   /** The URL of the module that exports `createPeer`. */
   readonly lockmesh: string;
   readonly clockOffsetMs: number;
-  /** No id ever restarts. So the peers ignore wishes (section 16), and take the order `propose`. */
+  /** IDs are never reused, so peers obey `propose`, not desired configurations (section 16). */
   readonly hasUniqueIds: boolean;
   readonly seed: number;
   /** The ids of all peers of the mesh. */
   readonly ids: readonly string[];
-  /** A call that takes longer counts as a call that never ends. */
+  /** A call that takes longer than this is considered stuck. */
   readonly patienceMs: number;
 }
 
@@ -33,12 +33,12 @@ export type News =
 
 export type ToParent = News | { type: 'write'; id: number; name: string; token: number };
 
-/** The order that answers a `write`. */
+/** The command with which the parent answers a `write`. */
 export interface Writer {
   written(id: number, isAccepted: boolean): void;
 }
 
-/** The parent, as the code in a process sees it. */
+/** A child process's interface to its parent. */
 export interface Parent {
   report(news: News): void;
   /** Writes to the fenced table. @returns whether the table accepted the token */
@@ -50,7 +50,7 @@ export function now(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-/** Reports when this event loop does not turn for 20 ms. @returns a function that stops */
+/** Reports event loop stalls of at least 20 ms. Returns a function that stops monitoring. */
 export function watchStalls(report: (stall: Span) => void): () => void {
   let from = now();
   const timer = setInterval(() => {

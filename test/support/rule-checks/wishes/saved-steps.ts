@@ -12,11 +12,11 @@ export class SavedSteps {
   readonly #core: CoreView;
   readonly #object: (what: string) => void;
   readonly #writing: Save[] = [];
-  /** What the core has started with, and what it has saved since. */
+  /** The core's initial state, and every state that it has saved since. */
   readonly #saved: AgreementState[] = [];
   /** The last content that a core of this machine knew to be durable. */
   #durable: AgreementState | undefined;
-  /** Until this step, the file may rightly lack the core's own decision (rule 12.16). */
+  /** Until this step, the file is allowed to lack the core's own decision (rule 12.16). */
   #lagsUntil = Number.NEGATIVE_INFINITY;
 
   constructor(core: CoreView, object: (what: string) => void) {
@@ -26,7 +26,7 @@ export class SavedSteps {
     if (kept !== undefined) this.#saved.push(kept);
   }
 
-  /** A core starts with all that the last core of its machine has saved. */
+  /** Checks that the core starts with everything that the previous core on its host saved. */
   follow(before: SavedSteps): void {
     const { durableMark, kept, voters } = this.#core.start.options;
     const sharesVoter = ({ state }: AgreementState): boolean =>

@@ -24,15 +24,15 @@ import {
 } from '../recovery-facts.ts';
 import { hasWish, isStartQuorumOf, wishOf } from './wish-counts.ts';
 
-/** The longest wait of a single voter for other peers to dial it (rule 16.6). */
+/** Maximum time that a single voter waits for other peers to connect (rule 16.6). */
 const aloneMsMax = 1_500;
 
-/** The first moment at which a core could end its recovery. */
+/** The earliest moment at which a core could finish recovery. */
 interface Ending {
   readonly step: number;
   readonly clock: number;
   readonly mesh: MeshFacts;
-  /** The end of a member's recovery is not visible, so this moment counts as that end. */
+  /** A member's recovery is not observable, so it is assumed to finish at this moment. */
   readonly isUnseen: boolean;
 }
 
@@ -43,7 +43,7 @@ export class StartSteps {
   #hasVoted = false;
   /** The joint state in which the core left recovery without a saved state. */
   #boundIn: MeshFacts | null = null;
-  /** The last step in which the core could found its wish, and the latest reason against it. */
+  /** The last step in which the core could bootstrap a mesh, and the latest obstacle to that. */
   #mayFoundIn = 0;
   #obstacle = '';
   /** The core is not stranded before this time on its monotonic clock (rule 16.7). */
@@ -61,7 +61,7 @@ export class StartSteps {
     if (this.#hasVoted) return;
     const core = this.#core;
     const { clock, isVoter, mesh, start, steps } = core;
-    // A member by its own wish founds nothing, so its start is over.
+    // A peer that is configured as a member never bootstraps, so its startup is complete.
     if (this.#ending?.isUnseen && !start.options.voters.includes(core.core.peer)) return;
     if (this.#consideredIn < steps) this.#noteRunningMesh();
     this.#consideredIn = steps;

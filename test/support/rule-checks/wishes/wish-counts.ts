@@ -9,7 +9,7 @@ export function wishOf({ core, links, start }: CoreView, peer: PeerId): MeshOpti
   return peer === core.peer ? start.options : links.get(peer)?.report?.fixed?.wish;
 }
 
-/** `members` does not count for a peer outside its own voters. */
+/** Whether `peer` desires this configuration. Ignores `members` if it is configured not to vote. */
 export function hasWish(core: CoreView, peer: PeerId, wish: MeshOptions): boolean {
   const own = wishOf(core, peer);
   if (own === undefined) return false;
@@ -21,7 +21,7 @@ export function isStartQuorumOf(wish: MeshOptions, test: (voter: PeerId) => bool
   return count >= wish.quorum || count > wish.voters.length / 2;
 }
 
-/** The targets that a core may propose now, as texts. The present voters need no wish. */
+/** The targets that a core may propose now, as strings. The current voters need not be desired. */
 export function allowedTargets(core: CoreView): readonly string[] {
   const present = core.mesh.configuration;
   const peers = [core.core.peer, ...core.links.keys()].filter((peer) => wishOf(core, peer));
@@ -33,7 +33,7 @@ export function allowedTargets(core: CoreView): readonly string[] {
   const isReady = (voter: PeerId): boolean =>
     peers.includes(voter) && core.links.get(voter)?.isRecovering !== true;
   const wishes = peers.flatMap((peer) => wishOf(core, peer) ?? []).filter(isWanted);
-  // A closed mesh does not open for a peer that is a member by its own wish.
+  // A mesh that disallows members does not admit a peer that is configured as a member.
   const welcome = peers.filter((peer) => {
     return present.members || [present, wishOf(core, peer)].some((it) => it?.voters.includes(peer));
   });

@@ -64,7 +64,7 @@ export class Wishes extends Checker {
   }
 }
 
-/** What a core has shown of its present state. */
+/** The steps that a core has reported in its current state. */
 class StateSteps {
   /** The last step in which rule 16.4 allowed an acceptance. */
   mayAcceptIn = Number.NEGATIVE_INFINITY;
@@ -80,9 +80,9 @@ class WishingCore {
   readonly #core: CoreView;
   readonly #object: (what: string) => void;
   #steps = new StateSteps();
-  /** The targets that the wishes allowed when the core was last outside joint. */
+  /** The targets that desired configurations allowed when last outside joint consensus. */
   #allowed: readonly string[] = [];
-  /** After an abandoned target, it proposes none before this time (rule 16.3). */
+  /** After abandoning a target, the core must not propose before this time (rule 16.3). */
   #pausedUntil = 0;
 
   constructor(core: CoreView, object: (what: string) => void) {
@@ -135,7 +135,7 @@ class WishingCore {
     steps.hasShownDrained ||= report.fixed?.isDrained === true;
   }
 
-  /** Checks a move to another founding (rule 16.2). */
+  /** Checks a move to a mesh that was bootstrapped separately (rule 16.2). */
   #onMove({ configuration, target }: KnownState): void {
     const { core, isVoting, links, mesh, start } = this.#core;
     const votes = (voter: PeerId): boolean => {
