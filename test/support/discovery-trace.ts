@@ -365,7 +365,7 @@ class Player {
     });
     const voter = linked.find((it) => it.id === mesh?.state.configuration.voters[0]);
     const hasQuorum = voter !== undefined && voter.gathered === undefined;
-    // A founder keeps the SETTLED of a peer that has left since.
+    // A bootstrapping peer keeps the SETTLED of a peer that has left since.
     for (const { id } of linked) peer.gathered?.add(id);
     const gathered = [...(peer.gathered ?? [])].map(peerId);
     const times = { now: this.#now, wall: this.#now, clock: stamp(peer.clock) };

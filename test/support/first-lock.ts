@@ -15,7 +15,7 @@ export const firstLock: Readonly<
   Record<'program' | 'install' | 'file' | 'start' | 'output', string>
 > = { program, install, start, output, file: /as `(\w+\.mjs)`/.exec(readme)?.[1] ?? '' };
 
-/** The program with another folder, so that the home stays clean, and two runs do not meet. */
+/** The program with a different directory, to isolate runs and keep the home directory clean. */
 export function programIn(folder: string): string {
   assert.match(program, /'~\/\.first-lock'/);
   return program.replace("'~/.first-lock'", () => JSON.stringify(folder));

@@ -28,7 +28,7 @@ export async function observedMesh<const Ids extends readonly string[]>(
   options: PeerOptions = {},
   place: Place = {},
 ): Promise<Mesh<Ids> & { readonly observer: Observer }> {
-  // With a wish, a single voter would first wait for other peers (rule 16.6).
+  // With a desired configuration, a single voter would first wait for other peers (rule 16.6).
   const hasUniqueIds = ids.length === 1;
   const mesh = await meshOf(ids, options, { ...observable, hasUniqueIds, ...place });
   const observer = await observerIn(mesh.world);

@@ -12,19 +12,19 @@ import { freePorts } from './free-ports.ts';
 
 export const secret = 'the secret of the instances';
 
-/** A silent peer, which closes when the test ends. */
+/** Creates a peer that logs nothing by default, and closes when the test finishes. */
 export async function createTestPeer(options: PeerOptions): Promise<Peer> {
   const peer = await createPeer({ logger: false, ...options });
   onTestFinished(() => peer.close());
   return peer;
 }
 
-/** With a short lease: a third voter, and a founding on ports, each wait for one lease. */
+/** Uses a short lease, because adding a third voter and bootstrapping over TCP each take one. */
 export function startPeer(options: PeerOptions): Promise<Peer> {
   return createTestPeer({ lease: 4_000, prepareTimeout: 1_900, ...options });
 }
 
-/** Waits until all peers are ready, and agree on the voters that their number asks for. */
+/** Waits until all peers are ready and agree on the expected voters for a mesh of this size. */
 export function untilSettled(peers: readonly Peer[]): Promise<void> {
   return eventually(() => {
     for (const peer of peers) {
@@ -36,7 +36,7 @@ export function untilSettled(peers: readonly Peer[]): Promise<void> {
   });
 }
 
-/** Instances behind a function that lists ports of 127.0.0.1. */
+/** Service instances whose discovery function lists loopback ports. */
 export class Service {
   list: string[] = [];
   readonly discover = (): readonly string[] => this.list;

@@ -17,7 +17,7 @@ export interface Release {
   readonly canReport: boolean;
   /** Whether it has `discover`, and records of jobs. */
   readonly canDiscover: boolean;
-  /** Whether its peers in a folder take over the locks of an ended process (rule 13.16). */
+  /** Whether its peers take over an exited process's locks in single-host mode (rule 13.16). */
   readonly canTakeOver: boolean;
   /** Whether its `discover` takes `kubernetes:`. */
   readonly canAskKubernetes: boolean;
@@ -29,9 +29,9 @@ export interface Release {
   readonly canSaveRuns: boolean;
   /** Whether its peers on macOS write and read `NAME.held`, which proves an exit. */
   readonly hasHeldFile: boolean;
-  /** The folder of ids.ts, input.ts and output.ts. */
+  /** The directory of ids.ts, input.ts and output.ts. */
   readonly model: string;
-  /** The folder of events.ts. */
+  /** The directory of events.ts. */
   readonly api: string;
   /** The tests of its examples that main.ts leaves to compat.ts, as patterns. */
   readonly skipped: readonly string[];
@@ -171,14 +171,14 @@ export async function run(
   }
 }
 
-/** @returns a new folder, which is removed when this process ends */
+/** @returns a new directory, which is removed when this process exits */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-released-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
 
-/** @returns a new folder with the files of the release */
+/** @returns a new directory with the files of the release */
 export async function unpack({ commit }: Release): Promise<string> {
   await requireHistory(projectRoot(), commit);
   const folder = temporaryFolder();

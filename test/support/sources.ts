@@ -41,7 +41,7 @@ export function filesIn(folder: string, ending: string): readonly string[] {
     .sort();
 }
 
-/** Whether there is such a file or folder. */
+/** Whether there is such a file or directory. */
 export function exists(path: string): boolean {
   return existsSync(join(root, path));
 }

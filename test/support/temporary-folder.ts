@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { isWindows } from './systems.ts';
 
-/** In /tmp, because the path of a socket is short, and the temporary folder of macOS is long. */
+/** Uses /tmp, because socket paths must be short, and the default on macOS is long. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(isWindows ? tmpdir() : '/tmp', 'lockmesh-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

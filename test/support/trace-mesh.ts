@@ -54,7 +54,7 @@ export interface Setting {
   readonly voters: readonly string[];
   readonly members: readonly string[];
   readonly isDurable: boolean;
-  /** Whether the options of each peer are its wish (section 16). */
+  /** Whether each peer's options are its desired configuration (section 16). */
   readonly hasFixedIds: boolean;
   /** Whether waiting claims outlast a missing quorum (rule 13.15). */
   readonly hasDiscovery: boolean;

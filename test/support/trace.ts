@@ -66,7 +66,7 @@ import {
 } from '../../src/protocol/index.ts';
 import { type Member, TraceMesh } from './trace-mesh.ts';
 
-/** The text of a trace, with the outputs as they are now. */
+/** Runs a trace, and returns its text with the actual outputs. */
 export function playTrace(text: string, mesh: TraceMesh = new TraceMesh()): string {
   const player = new Player(mesh);
   const blocks = text
@@ -94,7 +94,7 @@ class Player {
     this.#mesh = mesh;
   }
 
-  /** Does what a line says and returns what came of it. */
+  /** Runs one command and returns its output lines. */
   obey(line: string): string[] {
     const [word = '', ...rest] = line.trim().split(/\s+/);
     const isKnown =
@@ -108,7 +108,7 @@ class Player {
     return this.#isQuiet ? [] : printed;
   }
 
-  /** Peers and links. @returns whether it knows the command */
+  /** Handles peer and link commands. Returns whether the command was recognized. */
   #arrange(command: string, [first = '', second = '', third]: string[]): boolean {
     const mesh = this.#mesh;
     switch (command) {
@@ -223,7 +223,7 @@ class Player {
     }
   }
 
-  /** What sets up a trace, and what applications ask. */
+  /** Handles setup commands and application calls. */
   #ask(word: string, rest: string[]): boolean {
     switch (word) {
       case 'mesh':
@@ -291,7 +291,7 @@ class Player {
     }
   }
 
-  /** Their meeting is no part of the trace, unless they start apart. */
+  /** Starts the peers. Their initial messages are omitted, unless they start `apart`. */
   #start(words: readonly string[]): void {
     const { plain, named } = readWords(words);
     this.#mesh.start({
@@ -344,7 +344,7 @@ function claimsOf(word: string = ''): readonly ClaimId[] {
   return word === '' ? [] : word.split(',').map((claim) => claimId(Number(claim)));
 }
 
-/** `name=value` words apart from the others. */
+/** Separates `name=value` arguments from positional ones. */
 function readWords(words: readonly string[]): {
   readonly plain: readonly string[];
   readonly named: ReadonlyMap<string, string>;

@@ -20,13 +20,16 @@ const silenceMs = 5_000;
 /** From the end of a silence until the address is asked again. */
 const askAgainMs = silenceMs + promptMs;
 
-/** A founder without a list for so long begins again (rule 13.5). */
+/** A bootstrapping peer starts over after this long without a discovery result (rule 13.5). */
 const blindMs = 8_000;
 
 /** The time between two look-ups while they fail (rule 13.3). */
 const retryMs = 4_000;
 
-/** A new peer needs a look-up and two questions to follow a founder, and to say so (rule 13.6). */
+/**
+ * A new peer needs a look-up and two questions to follow a bootstrapping peer, and to say so (rule
+ * 13.6).
+ */
 const followMs = 3 * promptMs;
 
 /**
@@ -43,7 +46,7 @@ export class Budget {
   reason = 'no fault';
   readonly #run: DeployedRun;
   readonly #effects: PlatformEffects;
-  /** The pauses so far and the longest lease. A founding takes longer if either grows. */
+  /** The pauses so far and the longest lease. A bootstrap takes longer if either grows. */
   #extraMs = 0;
   /** When the wait for `discoveryDelay` may last have begun; `null` while the mesh lives. */
   #waitAtMs: number | null = null;
@@ -185,7 +188,7 @@ export class Budget {
     }
   }
 
-  /** Both waits of a founding may begin again, `afterMs` from now. */
+  /** Both waits of a bootstrap may begin again, `afterMs` from now. */
   #restart(afterMs: number, reason: string): void {
     const { delayMs, sim } = this.#run;
     if (sim.now + afterMs <= (this.#waitAtMs ?? -Infinity)) return;
@@ -194,7 +197,7 @@ export class Budget {
     this.#hold(afterMs + delayMs, reason);
   }
 
-  /** The founder may announce itself only `afterMs` from now. */
+  /** The bootstrapping peer may announce itself only `afterMs` from now. */
   #hold(afterMs: number, reason: string): void {
     const { isFolder, sim } = this.#run;
     const openingMs = isFolder ? promptMs / 2 : this.#effects.leaseMs + promptMs + lookMs;

@@ -45,7 +45,9 @@ export interface DeployedStory
   readonly isBrief?: true;
   /** The story begins at the moment at which these instances are ready: a number, or zones. */
   readonly warm?: number | readonly number[];
-  /** The instances release each lock at once, so a founder need not wait for a holder. */
+  /**
+   * The instances release each lock at once, so a bootstrapping peer need not wait for a holder.
+   */
   readonly holdsNothing?: true;
   /** No mesh forms, and the peers give this warning. */
   readonly isBlockedBy?: WarningType;
@@ -123,7 +125,7 @@ export class DeployedRun extends JudgedRun {
     return this.severity === 'mild' || this.isOrderly;
   }
 
-  /** In a folder: no fault but ends of processes, for as long as a session can remember one. */
+  /** Whether, in single-host mode, every fault that a session can remember was a process exit. */
   get hasOnlyProvenEnds(): boolean {
     const { leaseMs, troubledAt } = this.platformEffects;
     return this.isFolder && this.sim.now - troubledAt > leaseMs + promptMs;
@@ -176,7 +178,7 @@ export class DeployedRun extends JudgedRun {
     const { deployment } = this;
     if (typeof instances === 'number') await deployment.scale(instances);
     else for (const zone of instances) this.add(zone);
-    // The budget judges the founding. The others then wait for at most two leases (rule 13.11).
+    // The budget checks the bootstrap. The others then wait for at most two leases (rule 13.11).
     await this.at(() => this.#foundedAt !== undefined, 600);
     for (const node of deployment.instances) await this.at(() => isReady(node), 25);
     this.#measures.gapMs = 0;

@@ -15,7 +15,7 @@ const quick: Partial<PlanMesh> = {
 /** A story fills a queue with at most so many claims. */
 const shortQueueMax = 10;
 
-/** The check `survival` judges the races. It excuses a blocked holder, so the story judges that. */
+/** `survival` checks the races. It allows a blocked holder, so the story checks that case. */
 export const minorityFails: Story = {
   goal: 'a holder passed a round that had not ended',
   mesh: quick,

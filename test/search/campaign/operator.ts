@@ -212,7 +212,7 @@ export class Operator {
   /** Whether some node has the voters and the options of a release, apart from `members`. */
   isInForce(release: Release): boolean {
     return this.assumptions.running.some((node) => {
-      // A starting peer shows its wish.
+      // A starting peer reports its desired configuration.
       if (!this.assumptions.hasStarted(node)) return false;
       return differences(node, release).every((option) => option === 'members');
     });

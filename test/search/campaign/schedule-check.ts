@@ -112,7 +112,7 @@ export class ScheduleCheck {
     let losses = 0;
     model.emitted.push((core, output) => {
       if (output.type !== 'recorded' || output.outcome !== 'ok') return;
-      // The check `records` has just judged this answer.
+      // The `records` check has just verified this answer.
       const { effects } = model.world;
       const before = losses;
       losses = effects.of('records lost in a founding') + effects.of('records lost with a quorum');

@@ -69,7 +69,7 @@ export class ScheduledJobs {
     }
   }
 
-  /** Judges the jobs during a story, and through one more due time. Then stops them. */
+  /** Checks the jobs during a story, and through one more due time. Then stops them. */
   async judge(story: Promise<void>): Promise<void> {
     const { sim } = this;
     const watch = async (): Promise<void> => {

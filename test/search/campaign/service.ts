@@ -137,7 +137,7 @@ export class Service {
     void repeat();
   }
 
-  /** A call that waits outlasts a founding. A try may fail, unless the story is orderly. */
+  /** A call that waits outlasts a bootstrap. A try may fail, unless the story is orderly. */
   #onError({ id, peer, signal }: SimProcess, kind: 'waits' | 'tries', error: unknown): void {
     const run = this.#run;
     const code = error instanceof LockmeshError ? error.code : null;

@@ -48,7 +48,10 @@ async function loseQuorum(run: DeployedRun, count: number) {
   return { founder, holders };
 }
 
-/** A member answers the founder, and then reads an old report. Two voters have not left yet. */
+/**
+ * A member answers the bootstrapping peer, and then reads an old report. Two voters have not left
+ * yet.
+ */
 async function readReportLate(run: DeployedRun): Promise<void> {
   const { voters } = run.deployment;
   const member = run.pick('member');
@@ -115,7 +118,10 @@ async function announceTwice(run: DeployedRun): Promise<void> {
   await holders.judge();
 }
 
-/** A holder reads an announcement late. Its founder may have ended, or have announced again. */
+/**
+ * A holder reads an announcement late. Its bootstrapping peer may have exited, or have announced
+ * again.
+ */
 async function readAnnouncementLate(run: DeployedRun): Promise<void> {
   const { random } = run.sim;
   const { founder, holders } = await loseQuorum(run, 5);
@@ -148,7 +154,10 @@ async function regainQuorum(run: DeployedRun): Promise<void> {
   await holders.judge({ mayLose: true, seconds: 12 });
 }
 
-/** The founder has another lease than the old mesh. A holder may pause as soon as it has linked. */
+/**
+ * The bootstrapping peer has a different lease than the old mesh. A holder may pause as soon as it
+ * has linked.
+ */
 async function foundWithOtherLease(run: DeployedRun): Promise<void> {
   const { random } = run.sim;
   const holders = await Holders.start(run, random.pick([2, 4]));
@@ -165,7 +174,9 @@ async function foundWithOtherLease(run: DeployedRun): Promise<void> {
   await holders.judge();
 }
 
-/** A holder reads its deadline, and pauses after a founder with a short lease has opened. */
+/**
+ * A holder reads its deadline, and pauses after a bootstrapping peer with a short lease has opened.
+ */
 async function trustDeadline(run: DeployedRun): Promise<void> {
   const holders = await Holders.start(run, 4);
   const holder = run.pick('member');

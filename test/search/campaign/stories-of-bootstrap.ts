@@ -7,14 +7,14 @@
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 
-/** The story decides when each instance is listed. No holder delays a founder. */
+/** The story decides when each instance is listed. No holder delays a bootstrapping peer. */
 const exact = {
   discovery: { cache: 0, lag: 0, zones: 5 },
   holdsNothing: true,
   isBrief: true,
 } as const;
 
-/** A folder has no partitions. There, a cut link stands for a process that is slow to read. */
+/** Single-host mode has no partitions, so a cut link models a process that is slow to read. */
 const folder = {
   discovery: { source: 'folder' },
   holdsNothing: true,
@@ -93,7 +93,10 @@ function hideVoter(run: DeployedRun, voter = run.pick('voter'), lag = lateMs): P
   return handOver(run, voter, start(run, 1, lag));
 }
 
-/** Three voters lose each other. A founder reaches all three, and waits for so many seconds. */
+/**
+ * Three voters lose each other. A bootstrapping peer reaches all three, and waits for so many
+ * seconds.
+ */
 async function divideVoters(run: DeployedRun, seconds: number) {
   const { voters } = run.deployment;
   const ends = voters.map((voter, at) => cut(run, voter, voters.slice(at + 1)));
@@ -107,7 +110,10 @@ async function divideVoters(run: DeployedRun, seconds: number) {
   return { founder, reunite, voters };
 }
 
-/** Gives a founder time for its mistake, while `node` has the only mesh. Then all faults end. */
+/**
+ * Gives a bootstrapping peer time for its mistake, while `node` has the only mesh. Then all faults
+ * end.
+ */
 async function outlast(run: DeployedRun, node: SimNode, seconds: number): Promise<void> {
   await run.pass(seconds);
   confirm(run, () => hasQuorum(node));
@@ -138,7 +144,10 @@ async function formerVoterIsListed(run: DeployedRun): Promise<void> {
   await outlast(run, heirs[0], 30);
 }
 
-/** The voters meet, pass their votes on, and end. The founder sees only that they refuse. */
+/**
+ * The voters meet, pass their votes on, and exit. The bootstrapping peer sees only that they
+ * refuse.
+ */
 async function voterEndsBetweenQuestions(run: DeployedRun): Promise<void> {
   const { deployment, sim } = run;
   const { founder, reunite, voters } = await divideVoters(run, 16);
@@ -151,7 +160,7 @@ async function voterEndsBetweenQuestions(run: DeployedRun): Promise<void> {
   await Promise.all(voters.map((voter) => voter.stop()));
   confirmDelay(run, founder);
   reach();
-  // Three refusing addresses in the list would block the founder anyway (rule 13.8).
+  // Three refusing addresses in the list would block the bootstrapping peer anyway (rule 13.8).
   for (const { id } of voters) deployment.unlist(id);
   await run.pass(10);
   for (const { id } of voters) deployment.kill(id);
@@ -167,7 +176,10 @@ async function voteMovesWhileSilent(run: DeployedRun): Promise<void> {
   await outlast(run, await hideVoter(run), 30);
 }
 
-/** A voter is listed, passes its vote on, and leaves the list, while the founder gets no list. */
+/**
+ * A voter is listed, passes its vote on, and leaves the list, while the bootstrapping peer gets no
+ * list.
+ */
 async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
   const first = await hideVoter(run);
   const founder = start(run, 2);
@@ -193,7 +205,10 @@ async function memberReturns(run: DeployedRun): Promise<void> {
   await outlast(run, await handOver(run, voter, follower), 60);
 }
 
-/** The voters have answered without a quorum. They meet again, out of the founder's reach. */
+/**
+ * The voters have answered without a quorum. They meet again, out of the bootstrapping peer's
+ * reach.
+ */
 async function votersMeetAgain(run: DeployedRun): Promise<void> {
   const { founder, reunite, voters } = await divideVoters(run, 15);
   cut(run, founder, voters);
@@ -201,7 +216,7 @@ async function votersMeetAgain(run: DeployedRun): Promise<void> {
   await outlast(run, run.sim.random.pick(voters), 40);
 }
 
-/** The same, so late that no question of the founder times out before it opens. */
+/** The same, so late that no question of the bootstrapping peer times out before it opens. */
 async function votersMeetLate(run: DeployedRun): Promise<void> {
   const { founder, reunite, voters } = await divideVoters(run, 25);
   await run.until(() => waitOf(founder) === 'old-locks', 10);
@@ -211,7 +226,10 @@ async function votersMeetLate(run: DeployedRun): Promise<void> {
   await outlast(run, founder, 20);
 }
 
-/** Two founders meet and part. The first in line is unlisted, so the other does not follow. */
+/**
+ * Two bootstrapping peers meet and part. The first in line is unlisted, so the other does not
+ * follow.
+ */
 async function foundersPart(run: DeployedRun): Promise<void> {
   const early = start(run, 1);
   await run.pass(15);
@@ -222,7 +240,7 @@ async function foundersPart(run: DeployedRun): Promise<void> {
   await outlast(run, early, 50);
 }
 
-/** A founder follows a peer that its own list lacks. They part before it is listed. */
+/** A bootstrapping peer follows a peer that its own list lacks. They part before it is listed. */
 async function foundersPartUnseen(run: DeployedRun): Promise<void> {
   const early = start(run, 1);
   await run.pass(18);
@@ -239,7 +257,10 @@ async function foundersPartUnseen(run: DeployedRun): Promise<void> {
   await outlast(run, late, 45);
 }
 
-/** The vote moves between a founder's look-up and its question. Then look-ups fail or stall. */
+/**
+ * The vote moves between a bootstrapping peer's look-up and its question. Then look-ups fail or
+ * stall.
+ */
 async function quickHandOver(run: DeployedRun, isSlow = false) {
   const voter = run.pick('voter');
   const founder = start(run, 2);
@@ -254,7 +275,9 @@ async function quickHandOver(run: DeployedRun, isSlow = false) {
   return { founder, next };
 }
 
-/** The vote then moves on to a peer that has just followed the founder, and is now busy. */
+/**
+ * The vote then moves on to a peer that has just followed the bootstrapping peer, and is now busy.
+ */
 async function followerGetsVote(run: DeployedRun): Promise<void> {
   const { founder, next } = await quickHandOver(run, run.sim.random.chance(0.5));
   const follower = start(run, 1);

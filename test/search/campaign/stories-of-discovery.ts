@@ -304,7 +304,8 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       return run.pass(120);
     },
   },
-  // Each time that the answers drop the founder, the next peer begins its own wait (rule 13.4).
+  // Each time that the answers drop the bootstrapping peer, the next peer begins its own wait (rule
+  // 13.4).
   'eight-records': {
     ...rare,
     discovery: { cachePerZone: true, records: 8, zones: 10 },
@@ -410,7 +411,8 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
     },
   },
   'clock-ahead': clockAhead(false),
-  // A partition hides the voter. The founder's answer omits it, but a younger peer's answer has it.
+  // A partition hides the voter. The bootstrapping peer's answer omits it, but a younger peer's
+  // answer has it.
   'voter-in-one-answer': {
     severity: 'minor',
     warm: [3],

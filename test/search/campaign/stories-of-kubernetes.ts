@@ -20,10 +20,10 @@ export function pods(lag: number, reuse = 0): Pick<DeployedStory, 'discovery' | 
   return { discovery: { source: 'kubernetes', lag: lag * 1_000, reuse, zones: 5 }, isBrief: true };
 }
 
-/** The story decides when each pod is listed. No holder delays a founder. */
+/** The story decides when each pod is listed. No holder delays a bootstrapping peer. */
 const exact = { ...pods(0), holdsNothing: true } as const;
 
-/** Far longer than a whole founding. */
+/** Far longer than a whole bootstrap. */
 const lateMs = 60_000;
 
 export function firstLock(
@@ -94,7 +94,7 @@ async function remove(run: DeployedRun, node: SimNode): Promise<void> {
   run.deployment.kill(node.id);
 }
 
-/** The only voter stops beside an unlisted pod. A founder cannot reach that pod. */
+/** The only voter stops beside an unlisted pod. A bootstrapping peer cannot reach that pod. */
 async function successorIsUnlisted(run: DeployedRun): Promise<void> {
   const [old, unlisted] = [run.pick('voter'), start(run, 1, lateMs)];
   await run.until(() => isReady(unlisted), 10);
@@ -119,7 +119,7 @@ async function youngVoterEnds(run: DeployedRun): Promise<void> {
   run.sim.heal();
 }
 
-/** The vote moves to a new pod while a founder gets no list. */
+/** The vote moves to a new pod while a bootstrapping peer gets no list. */
 async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
   const [old, founder] = [run.pick('voter'), startFirstInLine(run, 2)];
   const reach = cut(run, founder, [old]);
@@ -139,7 +139,10 @@ async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
   run.sim.heal();
 }
 
-/** Three voters lose each other. They meet again during a founding, out of the founder's reach. */
+/**
+ * Three voters lose each other. They meet again during a bootstrap, out of the bootstrapping peer's
+ * reach.
+ */
 async function votersMeetAgain(run: DeployedRun): Promise<void> {
   const { voters } = run.deployment;
   const ends = voters.map((voter, at) => cut(run, voter, voters.slice(at + 1)));
@@ -152,7 +155,7 @@ async function votersMeetAgain(run: DeployedRun): Promise<void> {
   run.sim.heal();
 }
 
-/** The voter ends. The founder neither lists nor reaches the pod that holds a lock. */
+/** The voter exits. The bootstrapping peer neither lists nor reaches the pod that holds a lock. */
 async function holderIsUnlisted(run: DeployedRun): Promise<void> {
   const holder = start(run, 1, lateMs);
   const lock = await holder.run(({ peer }) => peer.acquire('first'));
@@ -225,8 +228,9 @@ async function stoppedVoterIsSilent(run: DeployedRun): Promise<void> {
 }
 
 /**
- * The voter leaves beside a restarted pod. A founder then reads "stopped" of that pod, and cannot
- * reach it. If that status is late, the pod first reads the "running" of its previous container.
+ * The voter leaves beside a restarted pod. A bootstrapping peer then reads "stopped" of that pod,
+ * and cannot reach it. If that status is late, the pod first reads the "running" of its
+ * previous container.
  */
 async function successorCountsAsStopped(run: DeployedRun, late: number): Promise<void> {
   const [old, next] = [run.pick('voter'), run.pick('member')];
@@ -287,7 +291,7 @@ function chaosOfRestarts(run: DeployedRun): Promise<void> {
   return chaos(run, [...ofPlatforms, restart, restart, restart, restart], [1, 3, 10, 20]);
 }
 
-/** Two pods, of which one votes. No holder delays a founder. */
+/** Two pods, of which one votes. No holder delays a bootstrapping peer. */
 const pair = { ...pods(2), holdsNothing: true, warm: 2 } as const;
 
 const anyChaos = (run: DeployedRun) => chaos(run, [...ofPlatforms, ...ofMachines]);

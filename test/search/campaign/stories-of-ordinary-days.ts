@@ -195,7 +195,8 @@ async function drainAlone(run: DeployedRun): Promise<void> {
 /** Each instance pauses once in every 30 s. */
 async function startWithPauses(run: DeployedRun): Promise<void> {
   const { deployment, sim } = run;
-  // With the second between two look-ups, a longer pause can leave a founder blind (rule 13.5).
+  // With the second between two look-ups, a longer pause can leave a bootstrapping peer blind (rule
+  // 13.5).
   const ms = sim.random.pick(mildMs.filter((each) => each < 7_000));
   await deployment.scale(sim.random.pick([1, 2, 3]));
   await whileCold(run, deployment.instances, { every: 30, fault: (node) => node.pause(ms) });
@@ -207,7 +208,7 @@ async function startBesideCrashLoop(run: DeployedRun): Promise<void> {
   const network = run.isFolder
     ? undefined
     : sim.random.pick([undefined, 'silent', 'silent'] as const);
-  // A folder has its mesh at once, so the instances must start together.
+  // In single-host mode, a mesh forms immediately, so the instances must start together.
   const add = (): SimNode => deployment.add(run.isFolder ? { boot: run.ms(0.25, 0.35) } : {});
   const looping = sim.random.pick([add(), add(), add()]);
   const fault = (node: SimNode): void => run.crash(node, sim.random.pick(mildMs), network);

@@ -17,7 +17,7 @@ const leaseMs = 1_000;
 const one = { ...three, voters: 1, replicas: 1, quorum: 1 };
 const near = { latency: { kind: 'uniform', leastUs: 100, mostUs: 3_000 } } as const;
 
-/** A founder needs a clock that has passed the old mesh (assumption C). */
+/** A bootstrapping peer needs a clock that has passed the old mesh (assumption C). */
 const inTime: Partial<PlanMesh> = {
   clocks: [-200, 200, 0, 100, -100, 50].map((offsetMs) => ({ offsetMs, driftPpm: 0 })),
 };
@@ -348,7 +348,10 @@ async function stopAll(operator: Operator): Promise<void> {
   operator.reach('a full stop ended with other voters', before.voters !== after.voters);
 }
 
-/** Rule 16.6. The operator cannot wait for `ready()`, because no wish may have a start quorum. */
+/**
+ * Rule 16.6. The operator cannot wait for `ready()`, because no desired configuration may have a
+ * start quorum.
+ */
 async function startMixed(operator: Operator): Promise<void> {
   const { assumptions, first, run } = operator;
   const releases = [drawRelease(operator), drawRelease(operator), first].filter(({ voters }) => {

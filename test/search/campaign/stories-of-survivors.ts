@@ -37,7 +37,7 @@ function scripts(call: Call, closingShare: number): DeployedStory {
   return { ...quiet, play };
 }
 
-/** Scripts start and end all through a founding, and one holder is slow to answer. */
+/** Scripts start and exit all through a bootstrap, and one holder is slow to answer. */
 async function streamScripts(run: DeployedRun): Promise<void> {
   const { deployment, sim } = run;
   const holders = await Holders.start(run, 4);
@@ -61,7 +61,7 @@ async function streamScripts(run: DeployedRun): Promise<void> {
   await holders.judge();
 }
 
-/** Scripts wait for one founding. Its founder is served last, because its exit ends the mesh. */
+/** Scripts share one bootstrap. The peer that runs it goes last, as its exit stops the mesh. */
 async function serveFounderLast(run: DeployedRun): Promise<void> {
   const nodes = [0, 20].map((boot) => run.deployment.add({ boot }));
   await run.at(() => nodes.every(({ isUp }) => isUp), 1);
@@ -79,7 +79,7 @@ async function serveFounderLast(run: DeployedRun): Promise<void> {
   run.check('gap', served[1] === run.pick('voter'), 'The bootstrapping peer served itself first');
 }
 
-/** Scripts start together, and exit after their turns. One founding serves them all. */
+/** Scripts start together, and exit after their turns. One bootstrap serves them all. */
 async function serveCrowd(run: DeployedRun): Promise<void> {
   const meshes = new Set<unknown>();
   const script = async (): Promise<void> => {
@@ -111,7 +111,7 @@ async function killSubset(run: DeployedRun): Promise<void> {
   await holders.judge();
 }
 
-/** Each process has locks of every kind. Some carry them through two foundings. */
+/** Each process has locks of every kind. Some carry them through two bootstraps. */
 async function keepEachKind(run: DeployedRun): Promise<void> {
   const holders = await Holders.start(run, 5, async ({ id, peer }) => [
     ...(await takeEachKind(peer, `${id} `)),
@@ -187,7 +187,7 @@ async function killSuccessor(run: DeployedRun): Promise<void> {
   await holders.judge();
 }
 
-/** A survivor ends soon after a founding. The next job does not wait for its records. */
+/** A survivor exits soon after a bootstrap. The next job does not wait for its records. */
 function endAfterFounding(usesRecords: boolean): DeployedStory {
   const play = async (run: DeployedRun): Promise<void> => {
     const { deployment, sim } = run;

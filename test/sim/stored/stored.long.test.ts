@@ -1,5 +1,5 @@
 /**
- * What users stored with a release still opens. Each folder has files that its commit wrote, so
+ * What users stored with a release still opens. Each directory has files that its commit wrote, so
  * never write them again with a later version. record.ts writes them for a new release.
  */
 

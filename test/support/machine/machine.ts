@@ -91,7 +91,7 @@ export class Machine implements AsyncDisposable {
   readonly #build: string;
   readonly #hosts = new Map<ChildProcess | Worker, Holder>();
 
-  /** @param build a folder with the library and the command */
+  /** @param build a directory with the library and the command */
   constructor(build: string = join(projectRoot(), 'dist/package')) {
     this.#build = build;
   }

@@ -18,7 +18,7 @@ const clients: Project = {
 };
 let tarball: string | undefined;
 
-/** @returns the folder of the project */
+/** @returns the directory of the project */
 export function install({ name, packages, client }: Project): string {
   const folder = join(place, name);
   if (existsSync(folder)) return folder;

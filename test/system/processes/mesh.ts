@@ -33,7 +33,7 @@ export interface Plan {
   /** The Node programs, which the processes take in turn. */
   readonly nodes?: readonly string[];
   readonly seed?: number;
-  /** A folder for the traces of the peers. */
+  /** A directory for the traces of the peers. */
   readonly trace?: string | undefined;
 }
 
@@ -80,7 +80,7 @@ export class Mesh {
   #isOver = false;
   #fail: (error: unknown) => void = () => {};
 
-  /** Starts a mesh, runs the scenario, kills the processes, and judges the history. */
+  /** Starts a mesh, runs the scenario, kills the processes, and checks the history. */
   static async run(plan: Plan, scenario: (mesh: Mesh) => Promise<void>): Promise<string> {
     const mesh = new Mesh(plan);
     const unwatch = watchStalls((stall) =>

@@ -23,7 +23,7 @@ export interface Database {
 }
 
 export interface Engine {
-  /** The package that the folder of the check must have. */
+  /** The package that the directory of the check must have. */
   readonly client: string;
   /** Ends the server at once, with its children. */
   readonly signal: NodeJS.Signals;

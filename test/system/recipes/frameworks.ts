@@ -108,7 +108,7 @@ export function edit(recipes: Recipes, file: string, [old, next]: [string | RegE
   recipes.write(file, after);
 }
 
-/** Compiles the TypeScript in the folder, with the types of the real packages. */
+/** Compiles the TypeScript in the directory, with the types of the real packages. */
 export async function compileFolder(recipes: Recipes): Promise<void> {
   recipes.write('package.json', '{ "type": "module" }');
   recipes.write('tsconfig.json', JSON.stringify({ compilerOptions }));
@@ -116,8 +116,8 @@ export async function compileFolder(recipes: Recipes): Promise<void> {
 }
 
 /**
- * Two instances meet in a folder, and their requests wait for one lock. Then each instance is
- * stopped while it reads a request, so that request asks for its lock only after the signal.
+ * Two instances run in single-host mode, and their requests wait for one lock. Then each instance
+ * is stopped while it reads a request, so that request asks for its lock only after the signal.
  */
 export async function serveAndStop(recipes: Recipes, server: Server & Expected): Promise<void> {
   const ports = await freePorts(2);

@@ -87,7 +87,7 @@ export function underPrometheus(): Promise<void> {
   return Recipes.use([], async (recipes) => {
     const [http, metrics, ...ports] = await freePorts(11);
     const voters = votersOf(recipes, ports);
-    // Only a peer with discover has the time of a founding, which one alert rule needs.
+    // Only a peer with discover has the time of a bootstrap, which one alert rule needs.
     writeServer(recipes, 'discover', metrics);
     recipes.write('discover.mjs', recipes.read('discover.mjs') + troubledJobs);
     const folder = join(recipes.folder, 'locks');

@@ -29,7 +29,7 @@ export class Recipes {
   secret: string = secret;
   readonly #children: ChildProcess[] = [];
 
-  /** Runs `check` in a new folder that has lockmesh and `packages`. */
+  /** Runs `check` in a new directory that has lockmesh and `packages`. */
   static async use<T>(
     packages: readonly string[],
     check: (recipes: Recipes) => Promise<T>,

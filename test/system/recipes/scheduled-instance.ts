@@ -11,7 +11,7 @@ import { pathToFileURL } from 'node:url';
 import { createPeer, type Fire, type RunCoordinator, type SingletonOptions } from 'lockmesh';
 import { type Call, leaseMs, type Note, notesFile, periodMs } from './scheduled-notes.ts';
 
-/** What main.ts of the folder exports. */
+/** What main.ts of the directory exports. */
 interface Service {
   readonly app: { close(): Promise<void> };
   accessToken(): Promise<string>;

@@ -79,7 +79,7 @@ function judgeFires(notes: readonly Note[], scheduler: (typeof schedulers)[numbe
   return `${title}: ${ran.length} runs. Missed: ${lost.length} (update), ${missing} (crash)`;
 }
 
-/** Each instance has its own phase, so only the number of runs can be judged. */
+/** Each instance has its own phase, so only the number of runs can be checked. */
 function judgeInterval(notes: readonly Note[]): string {
   const { called, ran } = firesOf(notes, 'tidy');
   const periods = Math.max(...called) - Math.min(...called) + 1;

@@ -21,7 +21,10 @@ import { until } from '../../support/until.ts';
 interface Founding {
   /** They survive the kill of two voters. The first is the oldest, and founds. */
   readonly peers: readonly `${'old' | 'new'} ${'holder' | 'waiter'}`[];
-  /** The founder is killed once the last peer has joined it. An old holder delays its opening. */
+  /**
+   * The bootstrapping peer is killed once the last peer has joined it. An old holder delays its
+   * opening.
+   */
   readonly killsFounder?: true;
   readonly keepsLocks?: true;
 }
@@ -47,7 +50,7 @@ export async function requireFoundings({ canCarryLocks, entry }: BuiltRelease): 
   }
 }
 
-/** Only a founding that waits for a lease needs a short one. */
+/** Only a bootstrap that waits for a lease needs a short one. */
 function leaseOf({ keepsLocks }: Founding): number {
   return keepsLocks ? 10_000 : 5_000;
 }

@@ -11,7 +11,7 @@ interface Kill {
   readonly peers: readonly Version[];
   readonly killed: number;
   readonly waits: 'a lease' | 'a moment';
-  /** An old founder waits until its own locks have expired. */
+  /** An old bootstrapping peer waits until its own locks have expired. */
   readonly losesLocks?: true;
   readonly system?: 'macOS';
 }

@@ -44,7 +44,7 @@ export async function requirePrograms(release: BuiltRelease): Promise<void> {
   await run(process.execPath, [runnerFile, 'run', test, '--reporter=dot', '-t', pattern], folder);
 }
 
-/** The part that runs no program. @returns the folder with the compiled examples */
+/** The part that runs no program. @returns the directory with the compiled examples */
 export async function requireTypes(release: BuiltRelease): Promise<string> {
   const released = release.folder;
   requireScripts(released);
@@ -85,7 +85,7 @@ async function writeTypes(released: string): Promise<void> {
   await run(process.execPath, [compilerFile, '-p', config], released);
 }
 
-/** Links the packages of the project, and the folder `lockmesh` under that name. */
+/** Links the packages of the project, and the directory `lockmesh` under that name. */
 export function linkPackages(folder: string, lockmesh: string): void {
   const root = projectRoot();
   mkdirSync(join(folder, 'node_modules'));

@@ -58,7 +58,7 @@ export async function checkTests(
   const { differing, faults } = judge(results, accepted);
   faults.push(...(await checkEdits(folder, accepted, differing)));
 
-  // The long examples judge themselves.
+  // The long examples check themselves.
   const tested = [...tests.values()].flat();
   const programs = examples.filter((path) => {
     return path.endsWith('/main.ts') && !tested.includes(path) && isChosen(path);
@@ -118,7 +118,7 @@ async function checkEdits(
 }
 
 /**
- * Some released tests have a race, or need an idle machine, and they cannot be mended. So a test
+ * Some released tests have a race, or need an idle machine, and they cannot be fixed. So a test
  * that fails unexpectedly runs once more, alone.
  */
 async function confirm(
@@ -189,7 +189,7 @@ function replacePackage(folder: string): void {
   write(folder, 'tsconfig.json', JSON.stringify(tsconfig));
   write(folder, 'vitest.config.ts', config);
   linkPackages(folder, folder);
-  // A test copies and edits this folder. Through a link, it would edit today's build.
+  // A test copies and edits this directory. Through a link, it would edit today's build.
   cpSync(join(projectRoot(), 'dist/package'), join(folder, 'dist/package'), { recursive: true });
 }
 

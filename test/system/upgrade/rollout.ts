@@ -35,7 +35,7 @@ interface Wish {
 
 interface Stage extends Wish {
   readonly name: string;
-  /** The processes that start or restart with this wish, in order. Added voters come first. */
+  /** The processes to start or restart with this configuration, in order, added voters first. */
   readonly starts: string;
   /** The only voter restarts. So calls fail, and locks are lost. */
   readonly hasOutage?: boolean;
@@ -44,7 +44,7 @@ interface Stage extends Wish {
 const first: Wish = { voters: 'abc', lease };
 
 const stages: readonly Stage[] = [
-  // Most voters in force must have the wish (rule 16.3). So b restarts, although it is removed.
+  // Most current voters must desire the change (rule 16.3), so b restarts although it is removed.
   { name: '3 to 1', voters: 'a', lease, starts: 'ab' },
   { name: '1 to 3', voters: 'abc', lease, starts: 'bca', hasOutage: true },
   { name: '3 to 5', voters: 'abcde', lease, starts: 'deabc' },

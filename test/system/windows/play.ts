@@ -9,7 +9,7 @@ const [name = '', build] = process.argv.slice(2);
 assert.equal(process.platform, 'win32');
 {
   await using machine = new Machine(build && resolve(build));
-  // No case may leave files in the user's own folders.
+  // No case may leave files in the user's own directories.
   Object.assign(process.env, { USERPROFILE: machine.folder, TEMP: machine.folder });
   await (cases[name] ?? assert.fail(`No case is named ${name}`))(machine);
 }

@@ -177,7 +177,7 @@ async function twoMeshes(fleet: Fleet): Promise<void> {
   }
 }
 
-/** These instances lose their quorum, and have none after the time that a founding takes. */
+/** These instances lose their quorum, and have none after the time that a bootstrap takes. */
 async function staysBlocked(fleet: Fleet, pages: readonly Page[], extraMs = 0): Promise<void> {
   const isBlocked = (): boolean => pages.every(({ view }) => view?.state !== 'ready');
   await fleet.logbook.until('the quorum is lost', isBlocked);

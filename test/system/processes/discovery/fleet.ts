@@ -28,7 +28,7 @@ export interface Plan {
   /** The Node programs, which the instances take in turn. */
   readonly nodes?: readonly string[];
   readonly load?: Setup['load'];
-  /** All instances run on one host, and meet in a folder with its default `discoveryDelay`. */
+  /** All instances run in single-host mode, with its default `discoveryDelay`. */
   readonly isInFolder?: boolean;
   /** Prints the log of each peer. */
   readonly isVerbose?: boolean | undefined;

@@ -29,7 +29,8 @@ export interface Page {
  *
  * - `nothing`: no lock is lost, no call fails, and no peer warns.
  * - `some locks`: the mesh stays, and so do the locks of all instances but the `losers`.
- * - `a founding`: the peers may found one new mesh. It may miss the latest runs. No lock is lost.
+ * - `a founding`: the peers may bootstrap one new mesh. It may miss the latest runs. No lock is
+ *   lost.
  * - `the mesh`: the same, but the peers may lose all locks.
  */
 export type Cost = 'nothing' | 'some locks' | 'a founding' | 'the mesh';
@@ -151,7 +152,7 @@ export class Logbook {
   }
 
   /**
-   * Runs and judges a step, and prints its longest time without a grant.
+   * Runs and checks a step, and prints its longest time without a grant.
    *
    * @param gapMsMax bounds that time, which then also counts for each instance alone
    */

@@ -63,7 +63,7 @@ export const mistakes: Readonly<Record<string, (fleet: Fleet) => Promise<void>>>
   },
 };
 
-/** These instances warn, and get no lock in the time that a founding takes. */
+/** These instances warn, and get no lock in the time that a bootstrap takes. */
 async function warnsInVain(
   { foundingMs, logbook }: Fleet,
   pages: () => readonly Page[],

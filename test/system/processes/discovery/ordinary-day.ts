@@ -276,7 +276,7 @@ function keepsLocks(
 }
 
 /**
- * The event ends the mesh. The next mesh forms, and knows the run of the job. In a folder, it forms
+ * The event stops the mesh. The next mesh remembers the job's run. In single-host mode, it forms
  * at once, and every survivor keeps its lock (rule 13.17).
  */
 function keepsRuns(fleet: Fleet, name: string, event: () => Promise<unknown>): Promise<void> {

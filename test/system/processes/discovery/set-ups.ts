@@ -216,7 +216,7 @@ class Lab {
     return untilTaker(taker, 'start', () => taker.state !== 'new');
   }
 
-  /** After the time of a founding, the lock has so many holders. It never had more. */
+  /** Allows time for a bootstrap, then checks that the lock has `count` holders, never more. */
   async hasHolders(count: number): Promise<void> {
     await sleep(foundingMs);
     assert.deepEqual([this.holders, this.#holdersMax], [count, count]);

@@ -64,7 +64,7 @@ export function withLibraries(): Promise<void> {
 
 type Lane = Readonly<Record<string, () => Promise<void>>>;
 
-/** Runs every check to its end, so that no process starts after the folder is gone. */
+/** Runs every check to its end, so that no process starts after the directory is gone. */
 async function inLanes(lanes: readonly Lane[]): Promise<void> {
   const failures: string[] = [];
   const run = async (lane: Lane): Promise<void> => {
