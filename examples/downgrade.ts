@@ -2,45 +2,39 @@
  * One peer builds an index under an exclusive lock, then downgrades to a shared lock so that all
  * peers can read the index. No other peer can rebuild it in between.
  *
- * All three peers run in one process. The optional argument is the first of three consecutive free
- * ports.
+ * All three peers run in one process.
  */
 
-import { createPeer, type Peer } from 'lockmesh';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createPeer, type Lock } from 'lockmesh';
 
-const firstPort = Number(process.argv[2] ?? 7441);
-const ids = ['a', 'b', 'c'];
-const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${firstPort + at}`]));
-const peers = await Promise.all(ids.map((id, at) => start(id, firstPort + at)));
+// A temporary directory keeps each run of this example separate. In a service, all instances must
+// use the same directory, such as '~/.billing-locks'.
+const discover = mkdtempSync(join(tmpdir(), 'lockmesh-'));
+const options = { discover };
+const peers = await Promise.all([createPeer(options), createPeer(options), createPeer(options)]);
 await Promise.all(peers.map((peer) => peer.ready()));
 const [a, b, c] = peers;
 
 let index = 'none';
-const lock = await a?.acquire('index');
-const reading = [b, c].map(async (peer) => {
-  const reader = await peer?.acquire({ name: 'index', mode: 'shared' });
-  console.log(`a reader finds index ${index}`);
-  return reader;
+await a.withLock('index', async (lock) => {
+  const reading = [b, c].map((peer) => peer.withLock('index', read, { mode: 'shared' }));
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  index = '1';
+  await lock.downgrade();
+  const tokens = await Promise.all(reading);
+  console.log(`${lock.mode}, and held: ${lock.held}`);
+  console.log(`readers have greater tokens: ${tokens.every((token) => token > lock.token)}`);
+  console.log(`no peer can rebuild meanwhile: ${(await b.tryAcquire('index')) === null}`);
 });
-await new Promise((resolve) => setTimeout(resolve, 50));
-index = '1';
-await lock?.downgrade();
-const readers = await Promise.all(reading);
-console.log(`${lock?.mode}, and held: ${lock?.held}`);
-console.log(`readers have greater tokens: ${readers.every((reader) => after(reader?.token))}`);
-console.log(`no peer can rebuild meanwhile: ${(await b?.tryAcquire('index')) === null}`);
 
-const building = c?.acquire('index');
-await Promise.all([lock, ...readers].map((each) => each?.release()));
-console.log(`the next builder holds the lock: ${(await building)?.mode}`);
+await c.withLock('index', ({ mode }) => console.log(`the next builder holds the lock: ${mode}`));
 await Promise.all(peers.map((peer) => peer.close()));
+rmSync(discover, { recursive: true });
 
-/** Checks whether a token is greater than the index builder's token. */
-function after(token: number | undefined): boolean {
-  return token !== undefined && lock !== undefined && token > lock.token;
-}
-
-function start(id: string, port: number): Promise<Peer> {
-  const secret = 'correct horse battery staple';
-  return createPeer({ id, listen: { host: '127.0.0.1', port }, voters, secret });
+function read({ token }: Lock): number {
+  console.log(`a reader finds index ${index}`);
+  return token;
 }

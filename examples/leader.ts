@@ -2,17 +2,20 @@
  * Three peers elect a leader, and each of them can see who the leader is. When the leader shuts
  * down, another peer takes over.
  *
- * All three peers run in one process. The optional argument is the first of three consecutive free
- * ports.
+ * All three peers run in one process.
  */
 
 import { once } from 'node:events';
-import { createPeer, type Election, type Leader, type LeaderTerm, type Peer } from 'lockmesh';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createPeer, type Election, type Leader, type LeaderTerm } from 'lockmesh';
 
-const firstPort = Number(process.argv[2] ?? 7431);
-const ids = ['a', 'b', 'c'];
-const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${firstPort + at}`]));
-const peers = await Promise.all(ids.map((id, at) => start(id, firstPort + at)));
+// A temporary directory keeps each run of this example separate. In a service, all instances must
+// use the same directory, such as '~/.billing-locks'.
+const discover = mkdtempSync(join(tmpdir(), 'lockmesh-'));
+const options = { discover };
+const peers = await Promise.all([createPeer(options), createPeer(options), createPeer(options)]);
 await Promise.all(peers.map((peer) => peer.ready()));
 
 // Every peer can read the leader's value. In this example, it is the leader's address.
@@ -24,18 +27,14 @@ console.log(`all see the same leader: ${elections.every(isSeenAs(first))}`);
 console.log(`number of leaders: ${elections.filter(({ isLeader }) => isLeader).length}`);
 
 await peers.find(({ id }) => id === first?.peer)?.close();
-const others = elections.filter((_, at) => ids[at] !== first?.peer);
+const others = elections.filter((_, at) => peers[at]?.id !== first?.peer);
 const [second] = await Promise.all(others.map((each) => seen(each, (first?.token ?? 0) + 1)));
 console.log(`another peer takes over: ${second?.peer !== first?.peer}`);
 console.log(`both remaining peers see the new leader: ${others.every(isSeenAs(second))}`);
 
 await Promise.all(peers.map((peer) => peer.close()));
+rmSync(discover, { recursive: true });
 console.log(`all campaigns end: ${(await runs).every(({ status }) => status === 'fulfilled')}`);
-
-function start(id: string, port: number): Promise<Peer> {
-  const secret = 'correct horse battery staple';
-  return createPeer({ id, listen: { host: '127.0.0.1', port }, voters, secret });
-}
 
 /** Runs on the leader. It must stop when `signal` aborts, and fence its writes with `token`. */
 async function schedule({ signal, token }: LeaderTerm): Promise<number> {

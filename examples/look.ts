@@ -1,24 +1,32 @@
 /**
- * Lists the holders and waiters across the whole mesh, as a dashboard would. The result also lists
- * any voter that is down.
+ * Lists the holders and waiters across the whole mesh, as a dashboard would.
  *
- * All three peers run in one process. The optional argument is the first of three consecutive free
- * ports.
+ * All three peers run in one process.
  */
 
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer, type Peer } from 'lockmesh';
 
-const firstPort = Number(process.argv[2] ?? 7411);
-const ids = ['a', 'b', 'c'];
-const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${firstPort + at}`]));
-const [a, b, c] = await Promise.all([start('a', 0), start('b', 1), start('c', 2)]);
-await Promise.all([a.ready(), b.ready(), c.ready()]);
+// A temporary directory keeps each run of this example separate. In a service, all instances must
+// use the same directory, such as '~/.billing-locks'.
+const discover = mkdtempSync(join(tmpdir(), 'lockmesh-'));
+const options = { discover };
+const peers = await Promise.all([createPeer(options), createPeer(options), createPeer(options)]);
+await Promise.all(peers.map((peer) => peer.ready()));
+const [a, b, c] = peers;
+// Peer IDs are generated, so the output uses these shorter labels.
+const labels = { [a.id]: 'a', [b.id]: 'b', [c.id]: 'c' };
 
+// These locks stay held across both queries, so they use acquire instead of withLock.
 const report = await a.acquire('report');
 const invoices = await b.acquire(['invoice:1', { name: 'invoice:2', mode: 'shared' }]);
-const waiting = b.acquire('report');
-const other = c.acquire('report').catch((error) => error.code);
-await new Promise((resolve) => setTimeout(resolve, 100));
+const waiting = b.withLock('report', () => console.log('b gets report'));
+await sleep(100);
+const other = c.withLock('report', () => console.log('c gets report')).catch(({ code }) => code);
+await sleep(100);
 
 await show(c);
 await c.close();
@@ -27,18 +35,16 @@ console.log('without c:');
 await show(a);
 
 await report.release();
-await (await waiting).release();
+await waiting;
 await invoices.release();
 await Promise.all([a.close(), b.close()]);
+rmSync(discover, { recursive: true });
 
 async function show(peer: Peer): Promise<void> {
   const { held, pending, unanswered } = await peer.query({ scope: 'mesh' });
-  for (const { clientId, mode, name } of held) console.log(`${clientId} holds ${name} (${mode})`);
-  for (const { clientId, name } of pending) console.log(`${clientId} waits for ${name}`);
-  if (unanswered.length > 0) console.log(`no answer from ${unanswered.join(', ')}`);
-}
-
-function start(id: string, at: number): Promise<Peer> {
-  const listen = { host: '127.0.0.1', port: firstPort + at };
-  return createPeer({ id, listen, voters, secret: 'correct horse battery staple', logger: false });
+  for (const { clientId, mode, name } of held) {
+    console.log(`${labels[clientId]} holds ${name} (${mode})`);
+  }
+  for (const { clientId, name } of pending) console.log(`${labels[clientId]} waits for ${name}`);
+  for (const id of unanswered) console.log(`no answer from ${labels[id]}`);
 }

@@ -2,16 +2,19 @@
  * Shows two ways to allow several holders. A semaphore limits all instances to two concurrent
  * exports, and `acquireAny` gives each caller exclusive use of whichever GPU is free.
  *
- * All three peers run in one process. The optional argument is the first of three consecutive free
- * ports.
+ * All three peers run in one process.
  */
 
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createPeer, type Peer } from 'lockmesh';
 
-const firstPort = Number(process.argv[2] ?? 7411);
-const ids = ['a', 'b', 'c'];
-const voters = Object.fromEntries(ids.map((id, at) => [id, `ws://127.0.0.1:${firstPort + at}`]));
-const peers = await Promise.all(ids.map((id, at) => start(id, firstPort + at)));
+// A temporary directory keeps each run of this example separate. In a service, all instances must
+// use the same directory, such as '~/.billing-locks'.
+const discover = mkdtempSync(join(tmpdir(), 'lockmesh-'));
+const options = { discover };
+const peers = await Promise.all([createPeer(options), createPeer(options), createPeer(options)]);
 await Promise.all(peers.map((peer) => peer.ready()));
 
 let running = 0;
@@ -22,19 +25,15 @@ console.log(`at most ${most} exports ran at once`);
 console.log(`in slots ${[...slots].toSorted().join(' and ')}`);
 
 const [a, b, c] = peers;
-await using first = await a?.acquireAny(['gpu:0', 'gpu:1']);
-await using second = await b?.acquireAny(['gpu:0', 'gpu:1']);
-console.log(`a and b have different cards: ${first?.name !== second?.name}`);
-console.log(`c gets one: ${(await c?.tryAcquireAny(['gpu:0', 'gpu:1'])) !== null}`);
-await first?.release();
-const third = await c?.acquireAny(['gpu:0', 'gpu:1']);
-console.log(`c gets the card that a releases: ${third?.name === first?.name}`);
+await using first = await a.acquireAny(['gpu:0', 'gpu:1']);
+await using second = await b.acquireAny(['gpu:0', 'gpu:1']);
+console.log(`a and b have different cards: ${first.name !== second.name}`);
+console.log(`c gets one: ${(await c.tryAcquireAny(['gpu:0', 'gpu:1'])) !== null}`);
+await first.release();
+const third = await c.acquireAny(['gpu:0', 'gpu:1']);
+console.log(`c gets the card that a releases: ${third.name === first.name}`);
 await Promise.all(peers.map((peer) => peer.close()));
-
-function start(id: string, port: number): Promise<Peer> {
-  const secret = 'correct horse battery staple';
-  return createPeer({ id, listen: { host: '127.0.0.1', port }, voters, secret });
-}
+rmSync(discover, { recursive: true });
 
 async function runExport(peer: Peer): Promise<void> {
   await peer.semaphore('exports', 2).request(async ({ slot }) => {

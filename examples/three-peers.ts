@@ -1,6 +1,7 @@
 /**
- * Runs three voters in one process. In production, each voter would run in its own service instance
- * on a separate host. The optional argument is the first of three consecutive free ports.
+ * Runs three fixed voters in one process. Use fixed voters only if `discover` does not suit your
+ * deployment. In production, each voter would run in its own service instance on a separate host.
+ * The optional argument is the first of three consecutive free ports.
  */
 
 import { createPeer, type Peer } from 'lockmesh';
@@ -48,11 +49,12 @@ function start(id: string, index: number): Promise<Peer> {
 async function takeTurns(peer: Peer): Promise<number> {
   let most = 0;
   for (let turn = 0; turn < 20; turn += 1) {
-    await using _lock = await peer.acquire('counter', { timeout: 5_000 });
-    inside += 1;
-    await new Promise(setImmediate);
-    most = Math.max(most, inside);
-    inside -= 1;
+    await peer.withLock('counter', async () => {
+      inside += 1;
+      await new Promise(setImmediate);
+      most = Math.max(most, inside);
+      inside -= 1;
+    });
   }
   return most;
 }

@@ -33,7 +33,7 @@ describe('the examples', () => {
   });
 
   test('permits admits two holders at a time, and grants whichever lock is free', async () => {
-    expect(await run('permits', String(await threeFreePorts()))).toEqual([
+    expect(await run('permits')).toEqual([
       'at most 2 exports ran at once',
       'in slots 0 and 1',
       'a and b have different cards: true',
@@ -42,21 +42,21 @@ describe('the examples', () => {
     ]);
   });
 
-  test('look prints the holders, the waiters and the unresponsive voters', async () => {
+  test('look prints the holders and the waiters', async () => {
     const seen = ['a holds report (exclusive)', 'b holds invoice:1 (exclusive)'];
     seen.push('b holds invoice:2 (shared)', 'b waits for report');
-    expect(await run('look', String(await threeFreePorts()))).toEqual([
+    expect(await run('look')).toEqual([
       ...seen,
       'c waits for report',
       'c gives up: ERR_PEER_CLOSED',
       'without c:',
       ...seen,
-      'no answer from c',
+      'b gets report',
     ]);
   });
 
   test('steal notifies the worker, whose late write is rejected', async () => {
-    expect(await run('steal', String(await threeFreePorts()))).toEqual([
+    expect(await run('steal')).toEqual([
       "the worker's signal aborts: ERR_LOCK_STOLEN",
       'the console holds the lock: true',
       'the console writes: true',
@@ -67,7 +67,7 @@ describe('the examples', () => {
   });
 
   test('downgrade admits readers, but no writer', async () => {
-    expect(await run('downgrade', String(await threeFreePorts()))).toEqual([
+    expect(await run('downgrade')).toEqual([
       'a reader finds index 1',
       'a reader finds index 1',
       'shared, and held: true',
@@ -78,7 +78,7 @@ describe('the examples', () => {
   });
 
   test('leader shows the same leader to all peers, and then its successor', async () => {
-    expect(await run('leader', String(await threeFreePorts()))).toEqual([
+    expect(await run('leader')).toEqual([
       'all see the same leader: true',
       'number of leaders: 1',
       'another peer takes over: true',
@@ -88,7 +88,7 @@ describe('the examples', () => {
   });
 
   test('deadlock prints the cycle, and one caller gets both locks', async () => {
-    const lines = await run('deadlock', String(await threeFreePorts()));
+    const lines = await run('deadlock');
     expect(lines.toSorted()).toEqual([
       'a caller holds account:1 and waits for account:2',
       'a caller holds account:2 and waits for account:1',
@@ -97,8 +97,7 @@ describe('the examples', () => {
   });
 
   test('cron completes a failed run with a retry', async () => {
-    expect(await run('cron', String(await threeFreePorts()))).toEqual([
-      'records',
+    expect(await run('cron')).toEqual([
       'job-failed: Error: The mail server is busy',
       expect.stringMatching(/^attempt 2 sends the report for \d{4}$/),
     ]);
