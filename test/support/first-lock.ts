@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { projectRoot } from './project-root.ts';
 
 const readme = readFileSync(join(projectRoot(), 'README.md'), 'utf8');
-const [program = '', install = '', start = '', output = ''] = [
+const [program = '', _demo, install = '', start = '', output = ''] = [
   ...readme.matchAll(/^```\w+\n([\s\S]*?)^```$/gm),
 ].map(([, code]) => code);
 
-/** The first four blocks of README.md, and the name under which the reader saves the program. */
+/** The quick start blocks of README.md, and the name under which the reader saves the program. */
 export const firstLock: Readonly<
   Record<'program' | 'install' | 'file' | 'start' | 'output', string>
 > = { program, install, start, output, file: /as `(\w+\.mjs)`/.exec(readme)?.[1] ?? '' };
