@@ -22,7 +22,7 @@ const quietMs = 1_600;
 
 export class JobService {
   /** What the next instances schedule. */
-  job: Job = jobIn('docs/jobs.md');
+  job: Job = singleHostJob();
   readonly instances: Set<Instance> = new Set();
   readonly warnings: string[] = [];
   /** What the next attempts do. */
@@ -145,4 +145,10 @@ export function jobIn(document: string): Job {
     options,
   });
   return runInNewContext(call, { peer: { schedule } });
+}
+
+/** The first job in jobs.md, with the `catchUp` that the page suggests for a single host. */
+function singleHostJob(): Job {
+  const job = jobIn('docs/jobs.md');
+  return { ...job, options: { ...job.options, catchUp: 12 * 3_600_000 } };
 }
