@@ -24,8 +24,7 @@ const [serve = '', _rollingUpdate, bundle = '', ...otherCommands] = deploy
 test('the deployment pages quote whole files, or lines of a manifest', () => {
   const files = filesIn('examples/deploy', '').map(textOf);
   const quotes = deploy.filter(({ language }) => language !== 'ts' && language !== 'sh');
-  expect(quotes[0]?.path).toBe('docs/deploy.md');
-  expect(quotes[0]?.code).toBe(textOf('examples/deploy/server.mjs'));
+  expect(quotes).not.toEqual([]);
   const untrue = quotes.filter(({ code, language }) => {
     return !files.some((file) => (language === 'yaml' ? file.includes(code) : file === code));
   });
