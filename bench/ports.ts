@@ -4,7 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export { freePorts } from '../test/support/free-ports.ts';
+export { freePorts } from '../examples/service/free-ports.ts';
 
 /** From the port of a server to the port that its clients dial. */
 export type Route = (port: number) => Promise<number>;

@@ -6,9 +6,9 @@
 
 import { createServer, type Socket } from 'node:net';
 import { expect, onTestFinished } from 'vitest';
+import { freePorts } from '../../examples/service/free-ports.ts';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
 import { eventually } from './eventually.ts';
-import { freePorts } from './free-ports.ts';
 
 export const secret = 'the secret of the instances';
 

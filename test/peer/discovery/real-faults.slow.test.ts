@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../support/free-ports.ts';
+import { freePorts } from '../../../examples/service/free-ports.ts';
 import { answerLookUps } from '../sources/real-sources.ts';
 import {
   expectNoMesh,

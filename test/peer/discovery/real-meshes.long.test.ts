@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../support/free-ports.ts';
+import { freePorts } from '../../../examples/service/free-ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { RealWorker } from './real-workers.ts';
 import { expectOneMesh, foundedAt, listOf, onPort, soon, start } from './started-peers.ts';

@@ -1,7 +1,7 @@
 /** Three real voters on loopback, for one test. */
 
+import { freePorts } from '../../../examples/service/free-ports.ts';
 import type { Peer, PeerOptions } from '../../../src/peer/index.ts';
-import { freePorts } from '../../support/free-ports.ts';
 import { createTestPeer, untilSettled } from '../../support/real-peers.ts';
 
 type Id = 'a' | 'b' | 'c';

@@ -5,7 +5,7 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../support/free-ports.ts';
+import { freePorts } from '../../../../examples/service/free-ports.ts';
 import { projectRoot } from '../../../support/project-root.ts';
 import { until } from '../../../support/until.ts';
 import type { Recipes } from '../recipes.ts';
