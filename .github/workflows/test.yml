@@ -31,3 +31,4 @@ jobs:
         if: runner.os != 'Linux'
       - run: npm run check # includes npm test
         if: runner.os == 'Linux'
+      - run: npx vitest run --project "long-portable*"

@@ -17,7 +17,8 @@ export async function runQuickTests(): Promise<void> {
     if (process.platform !== 'win32') addRandomLibrary(cwd);
     const node = openWindowsNode({ cwd, timeout: 1_200_000 });
     const vitest = 'node_modules/vitest/vitest.mjs';
-    process.stdout.write(node(vitest, 'run', '--project=quick*', '--reporter=dot'));
+    const projects = ['--project=quick*', '--project=long-portable*'];
+    process.stdout.write(node(vitest, 'run', ...projects, '--reporter=dot'));
   } finally {
     rmSync(cwd, { recursive: true, maxRetries: 5 });
   }

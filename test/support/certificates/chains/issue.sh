@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes the certificates of shared-server-tls.test.ts, each after its key. They are stored,
+# Writes the certificates of the shared-server-tls tests, each after its key. They are stored,
 # because this script needs OpenSSL 3, which macOS and Windows lack.
 set -eu
 cd "$(dirname "$0")"
