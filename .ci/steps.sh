@@ -1,0 +1,83 @@
+# Installs programs and runs steps for .ci/run. All files go into $directory.
+
+clean_up() {
+  for pid in $(jobs -p); do kill -- "-$pid" 2>/dev/null || true; done
+  rm -rf "$directory"
+}
+
+# Installs the packages that are missing.
+from_debian() {
+  [ "$(dpkg -s "$@" 2>/dev/null | grep -c '^Status: .* installed$')" = $# ] && return
+  apt-get update -qq
+  apt-get install -y -qq --no-install-recommends "$@"
+}
+
+# Installs packages into the subdirectory $1.
+from_conda() {
+  micromamba create --yes --quiet --prefix "$directory/$1" --override-channels \
+    --channel conda-forge "${@:2}"
+}
+
+# Runs a command, and records its result and duration. Later steps run even if it fails.
+step() {
+  local start=$SECONDS result=ok title="$*"
+  title=${title//"$directory/"/}
+  echo "== after $start s: $title"
+  "$@" || result=FAILED
+  printf '%-6s %4d s  %s\n' $result $((SECONDS - start)) "$title" >>"$directory/summary"
+}
+
+# Starts a command, and keeps its output for await_job.
+start_job() {
+  set -m # a process group of its own, so that clean_up also stops its children
+  { "$@" >"$directory/$BASHPID.log" 2>&1; } </dev/null &
+  set +m
+}
+
+await_job() {
+  wait "$1" || echo "FAILED background steps exited with $?" >>"$directory/summary"
+  cat "$directory/$1.log"
+}
+
+# Starts steps at a low priority. They use virtual time, so a small CPU share only delays them.
+start_search() {
+  start_job with_low_priority "$@"
+}
+
+with_low_priority() {
+  renice --priority 19 --pid $BASHPID >/dev/null || true
+  "$@"
+}
+
+# The simulator needs about a third less CPU time on Node 26 than on Node 20.
+step_on_node_26() {
+  PATH="$directory/26/bin:$PATH" step "$@"
+}
+
+# Installs these Node versions, and puts their paths into $nodes.
+install_nodes() {
+  nodes=()
+  for version in "$@"; do
+    from_conda "$version" "nodejs=$version"
+    nodes+=("$directory/$version/bin/node")
+  done
+}
+
+# Installs every supported Node version, and the third-party programs that the tests start.
+install_programs() {
+  install_nodes 20.19.3 22.3 24 26
+  from_debian curl mariadb-client-core mariadb-server-core nginx-light prometheus systemd
+  from_conda compose docker-compose
+  from_conda deno deno=2.8
+  from_conda kubernetes coredns etcd kubernetes-client kubernetes-server
+  PATH="$directory/compose/bin:$directory/kubernetes/bin:$PATH:$directory/deno/bin"
+  PATH="$PATH:$(ls -dv /usr/lib/postgresql/*/bin | tail -n 1)"
+}
+
+# Runs the script $1 for every second release, starting with the first ($2 is 1) or the second (2).
+for_half_of_the_releases() {
+  local commits
+  commits=$(npm run -s test:compat -- --list | cut -d: -f1 | sed -n "$2~2p")
+  [ -n "$commits" ]
+  for commit in $commits; do step npm run "$1" -- --only "$commit: "; done
+}
