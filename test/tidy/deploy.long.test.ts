@@ -1,5 +1,5 @@
 /**
- * The server in docs/deploy.md runs as documented, and the deployment pages quote examples/deploy
+ * The example server runs as documented, and the deployment pages quote examples/deploy
  * exactly.
  * test/system/recipes runs those files with the real tools.
  */
@@ -42,7 +42,7 @@ test('install.md names the file that `npm pack` writes', () => {
   expect(textOf('docs/install.md')).toContain(`${name}-${version}.tgz`);
 });
 
-test('the server in deploy.md pays, reports an unknown outcome, and exits on SIGTERM', async () => {
+test('the example server pays, reports an unknown outcome, and exits on SIGTERM', async () => {
   const [port] = await freePorts(1);
   const [variables = '', file = ''] = serve.trim().split(' node ');
   const env = Object.fromEntries(variables.split(' ').map((one) => one.split(/=(.*)/)));
