@@ -3,6 +3,7 @@
  */
 
 import assert from 'node:assert/strict';
+import dgram from 'node:dgram';
 import { test } from 'node:test';
 import { runSim, type SimReport } from '../../src/sim/index.ts';
 
@@ -29,8 +30,8 @@ test('a simulation is deterministic under node:test', async () => {
 test('real connections are blocked under node:test', async () => {
   await assert.rejects(
     runSim({}, () => {
-      void fetch('data:,');
+      dgram.createSocket('udp4');
     }),
-    /Cannot call fetch in a simulation: .+node-test/,
+    /Cannot call dgram\.createSocket in a simulation: .+node-test/,
   );
 });

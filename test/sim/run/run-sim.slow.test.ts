@@ -3,6 +3,7 @@
  * reproduce it.
  */
 
+import dgram from 'node:dgram';
 import { describe, expect, test } from 'vitest';
 import { installGuards } from '../../../src/sim/guards/guards.ts';
 import {
@@ -226,10 +227,10 @@ describe('access to the network', () => {
   test('is blocked, with an error that names the call site', async () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.sleep(1);
-      await fetch('data:,');
+      dgram.createSocket('udp4');
     });
     expect(failure.message).toMatch(
-      /Cannot call fetch in a simulation: .+run-sim\.slow\.test\.ts:\d+/,
+      /Cannot call dgram\.createSocket in a simulation: .+run-sim\.slow\.test\.ts:\d+/,
     );
   });
 
@@ -237,14 +238,14 @@ describe('access to the network', () => {
     const failure = await failureOf({}, async (sim) => {
       await sim.node('a').run(() => {
         try {
-          return fetch('data:,');
+          return dgram.createSocket('udp4');
         } catch {
           return 0;
         }
       });
       await sim.sleep(1);
     });
-    expect(failure).toMatchObject({ source: 'real world', cause: { call: 'fetch' } });
+    expect(failure).toMatchObject({ source: 'real world', cause: { call: 'dgram.createSocket' } });
   });
 
   test('is restored after the run', async () => {
