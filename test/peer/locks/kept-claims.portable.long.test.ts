@@ -22,7 +22,7 @@ async function afterWaits(waits: number) {
   const own = [];
   while (own.length < waits) own.push(await waitOnce());
   const claims = async () => (await world.run(b.query({ scope: 'mesh' }))).pending.length;
-  return { world, a, c, pool, taken, own, waitOnce, claims };
+  return { world, a, b, c, pool, taken, own, waitOnce, claims };
 }
 
 test('a single wait leaves no claim', async () => {
@@ -91,4 +91,12 @@ test('a call with different options keeps its turn', async () => {
   await world.settle();
   await taken.pop()?.release();
   expect((await world.run(first)).held).toBe(true);
+});
+
+test.each(['waiting', 'granted'])('close() leaves no timer if the claims are %s', async (state) => {
+  const { world, a, b, c, taken, own } = await afterWaits(2);
+  if (state === 'granted') for (const permit of [...taken, ...own]) await permit.release();
+  await world.settle();
+  await world.run(Promise.all([a, b, c].map((peer) => peer.close())));
+  expect(world.timers.size).toBe(0);
 });
