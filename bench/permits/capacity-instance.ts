@@ -43,7 +43,7 @@ async function run({ permits, callers, workMs, span }: InstanceLoad): Promise<In
   const grants: number[] = [];
   const waitsMs: number[] = [];
   let calls = 0;
-  const loops = Array.from({ length: callers }, async (_, caller) => {
+  const loops = Array.from({ length: callers }, async () => {
     // Staggered starts keep the cost of an initial burst out of the span.
     await sleep(workMs * Math.random());
     while (clockMs() < span.untilMs) {
@@ -53,7 +53,7 @@ async function run({ permits, callers, workMs, span }: InstanceLoad): Promise<In
       if (grantedAt >= span.fromMs) waitsMs.push(grantedAt - calledAt);
       if (grantedAt >= span.fromMs && grantedAt < span.untilMs) calls += 1;
       await sleep(workMs * (0.5 + Math.random()));
-      grants.push(caller, grantedAt, clockMs());
+      grants.push(calledAt, grantedAt, clockMs());
       await permit.release();
     }
   });

@@ -2,11 +2,10 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { projectRoot } from '../../test/support/project-root.ts';
-import { build, bundlePeer, releases, temporaryFolder } from '../../test/support/released.ts';
+import { build, bundlePeer, releases } from '../../test/support/released.ts';
 import { clockMs } from '../clock.ts';
 import type { Span } from '../measures/span.ts';
 import { cpuSeconds } from '../proc.ts';
@@ -50,7 +49,7 @@ export async function startCapacity(
   const startPeers = (name: string, entry: string): Promise<void> =>
     start(name, { type: 'lockmesh', entry, directory: join(children.folder, name) }, []);
 
-  await startPeers('current', await buildCurrent());
+  await startPeers('current', await bundlePeer(projectRoot()));
   // A quick run must work without the Git history and the npm registry.
   const release = quick ? undefined : releases.at(-1);
   if (release !== undefined) await startPeers('released', (await build(release)).entry);
@@ -67,16 +66,6 @@ export async function startCapacity(
       take: () => measure(system, callers, quick ? quickTimes : fullTimes),
     })),
   );
-}
-
-/** Bundles the working tree in the same way as a release. */
-function buildCurrent(): Promise<string> {
-  const folder = temporaryFolder();
-  for (const name of ['src', 'package.json', 'tsconfig.json']) {
-    cpSync(join(projectRoot(), name), join(folder, name), { recursive: true });
-  }
-  symlinkSync(join(projectRoot(), 'node_modules'), join(folder, 'node_modules'));
-  return bundlePeer(folder);
 }
 
 async function measure(
