@@ -478,8 +478,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * takes `discoveryDelay` plus one lease period.
    *
    * If you use `discover`, `ready()` also waits up to two lease periods for the mesh to have a full
-   * set of voters, unless the mesh must first wait for DNS or your function to list the new
-   * instances. This usually takes milliseconds, but takes longer in the following cases:
+   * set of voters. It does not wait for DNS or your function to list new instances. The wait
+   * usually takes milliseconds, but takes longer in the following cases:
    *
    * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
    *   instance's locks and requests to expire.

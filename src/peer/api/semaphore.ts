@@ -28,9 +28,9 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  * Each permit is a separate lock, and a peer that is waiting for a permit may queue for all of them
  * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer
  * crashes, its requests stay in the queues until they expire, which can block all permits for one
- * lease period. If a peer's calls keep waiting for a semaphore with more than 33 permits, it stays
- * in the queues for up to a second between calls. It then still counts as waiting: queries and the
- * CLI show its requests, and if it crashes or blocks its event loop, it blocks the freed permits.
+ * lease period. If a peer's calls keep waiting for a semaphore with more than 33 permits, the peer
+ * stays in the queues for up to a second between calls. Queries and the CLI show it as waiting. A
+ * crash or a blocked event loop during that second also delays other callers.
  *
  * Callers that hold one permit while waiting for another can deadlock. To get a warning about a
  * possible deadlock, either request the second permit from inside the first permit's `request`
@@ -77,8 +77,8 @@ export interface Semaphore {
    */
   request<T>(callback: (permit: Permit) => T): Promise<Awaited<T>>;
   /**
-   * Acquires a permit with options such as `timeout`, and holds it while `callback` runs. Ignore
-   * `Stub`: it only lets a stub that lacks this overload still implement `Semaphore`.
+   * Acquires a permit with options such as `timeout`, and holds it while `callback` runs. Do not
+   * set the `Stub` type parameter. It keeps existing mocks of `Semaphore` compiling.
    */
   request<T, Stub extends never = never>(
     callback: ((permit: Permit) => T) | Stub,

@@ -70,8 +70,8 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
 
 /**
  * Returns whether the mesh has the voters that it should have, and all are linked (rule 13.11). An
- * unproven or unreachable member counts as a candidate too, because it may qualify soon. But no
- * peer waits until a member is listed, because a batch program never will be.
+ * unproven or unreachable member counts as a candidate too, because it may qualify soon. Readiness
+ * does not wait for a member to be listed, because a batch program is never listed.
  */
 export function isSettled(electorate: Electorate): boolean {
   const { members, voters } = electorate;
