@@ -15,13 +15,16 @@ import { reword, rewordSource } from './wording.ts';
 
 const runMsMax = 1_200_000;
 
-const config = `export default {
+/** The vitest configuration, with the release's own cleanup between tests. */
+const configFor = (released: string): string => `export default {
   test: {
     include: ['{bench,examples,test}/**/*.test.ts'],
     maxWorkers: 3,
     reporters: [${JSON.stringify(join(import.meta.dirname, 'results-reporter.js'))}],
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    restoreMocks: ${released.includes('restoreMocks: true')},
+    unstubEnvs: ${released.includes('unstubEnvs: true')},
     // Node loads the package, as it does in node_modules.
     server: { deps: { external: [/dist.package/] } },
   },
@@ -187,7 +190,7 @@ function replacePackage(folder: string): void {
   const tsconfig = JSON.parse(read(folder, 'tsconfig.json'));
   tsconfig.compilerOptions.paths = {};
   write(folder, 'tsconfig.json', JSON.stringify(tsconfig));
-  write(folder, 'vitest.config.ts', config);
+  write(folder, 'vitest.config.ts', configFor(read(folder, 'vitest.config.ts')));
   linkPackages(folder, folder);
   // A test copies and edits this directory. Through a link, it would edit today's build.
   cpSync(join(projectRoot(), 'dist/package'), join(folder, 'dist/package'), { recursive: true });
