@@ -79,7 +79,7 @@ function passing(name: string, budgets: Scope['budgets']): Scope {
 
 const groups = { voters: 4, replicas: 3 } as const;
 
-/** `.ci/run --all` searches each of these completely. */
+/** `.ci/run model` searches each of these completely. */
 export const releaseScopes: readonly Scope[] = [
   scope('pair', { voters: 2, quorum: 2 }),
   ...bothWays('plain', {}),
@@ -269,7 +269,7 @@ export const releaseScopes: readonly Scope[] = [
   ...recordScopes,
 ];
 
-/** Too large for `.ci/run --all`. Search them by name, as far as time and memory allow. */
+/** Too large for `.ci/run model`. Search them by name, as far as time and memory allow. */
 export const largeScopes: readonly Scope[] = [
   scope('restart-voter-majority', { ...restart, victims: 'c' }),
   scope('lingering-restart', {
