@@ -2,9 +2,10 @@
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { runSim } from '../../../src/sim/index.ts';
 
 async function observe(path, init) {
@@ -53,7 +54,10 @@ test.each([
   ['stream', {}],
   ['data:,hello', {}],
 ])('for %s with %j', async (path, init) => {
+  // Node's own `fetch` enables TCP keep-alive, with which it cannot connect under Wine 8.
+  const setKeepAlive = vi.spyOn(Socket.prototype, 'setKeepAlive').mockReturnThis();
   const expected = await observe(path, init);
+  setKeepAlive.mockRestore();
   await runSim({ nodes: 1, twice: true }, async (sim) => {
     expect(await sim.node('a').run(() => observe(path, init))).toEqual(expected);
   });
