@@ -48,6 +48,32 @@ test('with saved runs, the event loop turns between jobs that block it', async (
   expect(events.join()).not.toContain('job,job,job');
 });
 
+test('with catchUp, a restart between jobs that are due together runs each of them once', async () => {
+  const options = { discover: temporaryFolder(), lease: 60_000, logger: false };
+  const names = Array.from({ length: 12 }, (_, job) => `job ${job}`);
+  const runs = [];
+  async function serveUntil(runCount) {
+    await using peer = await createPeer(options);
+    const shutdown = gate();
+    for (const name of names) {
+      const work = () => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
+        // Like SIGTERM, this is handled only when the event loop turns.
+        if (runs.push(name) === runCount) setImmediate(shutdown.open);
+      };
+      peer.schedule(name, 1e12, work, { catchUp: 1e12 });
+    }
+    await shutdown.opened;
+    const started = [...runs];
+    await peer.close({ drain: 30_000 });
+    expect(runs).toEqual(started);
+  }
+  await serveUntil(1);
+  expect(runs.length).toBeLessThan(names.length);
+  await serveUntil(names.length);
+  expect(runs.toSorted()).toEqual(names.toSorted());
+});
+
 test('claims wait while the disk has a backlog, but lock holders do not', async () => {
   const pacer = new JobPacer({ ...new World().runtime('a'), endOfTurn: setImmediate });
   const disk = gate();
