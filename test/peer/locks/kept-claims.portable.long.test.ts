@@ -8,8 +8,8 @@ import { framesFrom, meshOfThree } from '../../support/world.ts';
 const permits = 50;
 
 /** b holds all permits, and passes one to a call of a `waits` times. */
-async function afterWaits(waits: number) {
-  const { world, a, b, c } = await meshOfThree();
+async function afterWaits(waits: number, peerOptions = {}) {
+  const { world, a, b, c } = await meshOfThree(peerOptions);
   const pool = a.semaphore('pool', permits);
   const acquire = () => b.semaphore('pool', permits).acquire();
   const taken = await world.run(Promise.all(Array.from({ length: permits }, acquire)));
@@ -91,6 +91,16 @@ test('a call with different options keeps its turn', async () => {
   await world.settle();
   await taken.pop()?.release();
   expect((await world.run(first)).held).toBe(true);
+});
+
+test('with voter groups, a claim that fails between calls ends the other claims', async () => {
+  const { world, waitOnce, claims } = await afterWaits(2, { replicas: 1, prepareTimeout: 100 });
+  world.network.cut('a', 'b', 'c');
+  await world.advance(200);
+  world.network.mend('a', 'b', 'c');
+  await world.advance(700);
+  expect(await claims()).toBe(0);
+  expect((await waitOnce()).held).toBe(true);
 });
 
 test.each(['waiting', 'granted'])('close() leaves no timer if the claims are %s', async (state) => {
