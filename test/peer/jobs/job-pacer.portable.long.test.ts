@@ -48,7 +48,7 @@ test('with saved runs, the event loop turns between jobs that block it', async (
   expect(events.join()).not.toContain('job,job,job');
 });
 
-test('with catchUp, a restart between jobs that are due together runs each of them once', async () => {
+test('with catchUp, a restart between jobs that are due together runs each once', async () => {
   const options = { discover: temporaryFolder(), lease: 60_000, logger: false };
   const names = Array.from({ length: 12 }, (_, job) => `job ${job}`);
   const runs = [];
