@@ -11,9 +11,9 @@ import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 
-// `npm pack` does not install dependencies, so a fresh clone has no bundler. --no-dry-run overrides
-// a flag that `npm ci` would inherit from `npm pack`. The output goes to stderr, because scripts
-// read the tarball name from stdout.
+// Neither `npm pack` nor `npm run` installs dependencies, so a fresh clone has no bundler.
+// --no-dry-run overrides a flag that `npm ci` would inherit from `npm pack`. The output goes to
+// stderr, because scripts read the tarball name from stdout.
 if (!existsSync('node_modules/rolldown')) {
   execSync('npm ci --include=dev --include=optional --ignore-scripts --no-dry-run', {
     stdio: ['ignore', process.stderr, process.stderr],

@@ -4,7 +4,6 @@
  */
 
 import { readdirSync, rmSync } from 'node:fs';
-import { build } from 'rolldown';
 
 /** Paths that are not compiled. The browser code of the two web pages is built by bundle.js. */
 const skipped = /^src\/.*\/page\/browser$|\/node_modules$|\.(d|test)\.ts$/;
@@ -22,8 +21,10 @@ function sourcesIn(directory) {
 if (process.env.COMPILED_IN === process.cwd()) process.exit();
 
 rmSync('dist', { recursive: true, force: true });
-// The bundle comes first, because it also generates src/sim/trace/page/built.js.
+// The bundle comes first, because it installs the dependencies in a fresh clone, and generates
+// src/sim/trace/page/built.js.
 await import('./bundle.js');
+const { build } = await import('rolldown');
 await build({
   input: ['src', 'test', 'examples', 'bench'].flatMap(sourcesIn),
   platform: 'node',
