@@ -144,6 +144,20 @@ export const releases: readonly Release[] = [
     api: 'src/peer/api',
     skipped: [],
   },
+  {
+    commit: '84790533',
+    canReport: true,
+    canDiscover: true,
+    canTakeOver: true,
+    canAskKubernetes: true,
+    canCarryLocks: true,
+    canRenewExited: true,
+    canSaveRuns: true,
+    hasHeldFile: true,
+    model: 'src/protocol/model',
+    api: 'src/peer/api',
+    skipped: [],
+  },
 ];
 
 /** How much of the output of a failed program is shown. */

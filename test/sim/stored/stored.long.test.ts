@@ -161,6 +161,37 @@ const releases = [
     ],
     hasSavedRuns: true,
   },
+  {
+    commit: '84790533',
+    format: 3,
+    grants: 12,
+    state: {
+      incarnation: 388337778376674,
+      mark: 388337804722260,
+      kept: {
+        state: {
+          configuration: { leaseMs: 2000, members: true, voters: ['a', 'b', 'c'] },
+        },
+      },
+    },
+    more: [
+      {
+        name: 'folder',
+        grants: 5,
+        holders: 'vm-ce968060efvm-ab94b367davm-bf5037482fvm-ab94b367da',
+        processes: [
+          'vm-ab94b367da',
+          'vm-ab94b367da#2',
+          'vm-ab94b367da#3',
+          'vm-bf5037482f',
+          'vm-bf5037482f#2',
+          'vm-ce968060ef',
+          'vm-ce968060ef#2',
+        ],
+      },
+    ],
+    hasSavedRuns: true,
+  },
 ];
 
 function recordsByPlace(text: string): Record<string, unknown> {
