@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { runSim } from '../../../src/sim/index.ts';
 import type { Discovery } from '../../../src/sim/world/discovery.ts';
+import type { Link } from '../../../src/sim/world/link.ts';
 import { omitFromOwnList } from '../../support/own-list.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { type Release, run, unpack } from '../../support/released.ts';
@@ -13,6 +14,8 @@ export interface Simulator {
   readonly runSim: typeof runSim;
   /** Whether each instance's list omits that instance. No public option does this. */
   listsOnlyOthers: boolean;
+  /** A rule that applies only to new connections. No public fault does this. */
+  firewall: { readonly action: 'drop' | 'refuse'; matches(link: Link): boolean } | null;
 }
 
 /** Returns a directory that contains the compiled release. */
@@ -25,7 +28,8 @@ export async function compileRelease(release: Release): Promise<string> {
 
 export async function loadSimulator(directory: string): Promise<Simulator> {
   const load = (path: string) => import(pathToFileURL(join(directory, 'dist/src/sim', path)).href);
-  const simulator = { runSim: (await load('index.js')).runSim, listsOnlyOthers: false };
+  const { runSim } = await load('index.js');
+  const simulator: Simulator = { runSim, listsOnlyOthers: false, firewall: null };
   const prototype: Discovery = (await load('world/discovery.js')).Discovery.prototype;
   const { enroll } = prototype;
   prototype.enroll = function (...args) {
@@ -33,5 +37,18 @@ export async function loadSimulator(directory: string): Promise<Simulator> {
     if (simulator.listsOnlyOthers) omitFromOwnList(instance);
     return instance;
   };
+  addFirewall((await load('world/link.js')).Link.prototype, simulator);
   return simulator;
+}
+
+function addFirewall(prototype: Link, simulator: Simulator): void {
+  const { whenOpen } = prototype;
+  prototype.whenOpen = function (parcel, pass) {
+    const { firewall } = simulator;
+    if (parcel?.kind === 'dial' && this.from !== this.to && firewall?.matches(this)) {
+      if (firewall.action === 'drop') return;
+      this.refuse();
+    }
+    whenOpen.call(this, parcel, pass);
+  };
 }

@@ -2,17 +2,37 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Outcome, simulateDeploy } from './deploy.ts';
+import { type LastingFault, placements } from './lasting-faults.ts';
+import { type FaultOutcome, simulateFault } from './lasting-run.ts';
 import type { Setup } from './setups.ts';
 import { loadSimulator } from './simulator.ts';
-import { summarize } from './summary.ts';
+import { type Summary, summarize } from './summary.ts';
 
-const { directory, seeds } = workerData as { directory: string; seeds: number };
+const { directory, seeds } = workerData as { directory: string; seeds: number | undefined };
 const simulator = await loadSimulator(directory);
 
-parentPort?.on('message', async (setup: Setup) => {
+parentPort?.on('message', async (row: Setup | LastingFault) => {
+  parentPort?.postMessage(await ('parts' in row ? runFault(row) : runDeploy(row)));
+});
+
+async function runDeploy(setup: Setup): Promise<Summary> {
   const outcomes: Outcome[] = [];
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (let seed = 1; seed <= (seeds ?? 16); seed += 1) {
     outcomes.push(await simulateDeploy(simulator, setup, seed));
   }
-  parentPort?.postMessage(summarize(outcomes));
-});
+  return summarize(outcomes);
+}
+
+/** Six runs cover all placements, and twelve cover each with both discovery sources. */
+async function runFault(fault: LastingFault): Promise<FaultOutcome[]> {
+  const fixed = await simulateFault(simulator, fault, { source: 'fixed', seed: 1, excused: [] });
+  const outcomes: FaultOutcome[] = [];
+  const runs = seeds ?? (fault.isGuaranteed ? placements.length : 3);
+  for (let run = 0; run < runs; run += 1) {
+    const turn = run + Math.floor(run / placements.length) + Number(fault.holdsLocks);
+    const source = turn % 2 === 0 ? 'dns' : 'kubernetes';
+    const trial = { source, seed: run + 1, excused: fixed.lockedOut } as const;
+    outcomes.push(await simulateFault(simulator, fault, trial));
+  }
+  return outcomes;
+}
