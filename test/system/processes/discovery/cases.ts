@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Case } from '../case.ts';
 import { Fleet, first, type Plan } from './fleet.ts';
+import { lastingFaultCases } from './lasting-faults.ts';
 import type { Page } from './logbook.ts';
 import { mistakes } from './mistakes.ts';
 import { registryCases } from './registry.ts';
@@ -29,6 +30,7 @@ export function discoveryCases(plan: Plan): Case[] {
   };
   return [
     ...registryCases(plan), // the longest cases start first
+    ...lastingFaultCases(plan),
     ...runs,
     { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) },
     { name: 'the DNS omits a running voter behind a partition', run: breakAssumption },

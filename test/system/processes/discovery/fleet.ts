@@ -30,6 +30,8 @@ export interface Plan {
   readonly load?: Setup['load'];
   /** All instances run in single-host mode, with its default `discoveryDelay`. */
   readonly isInFolder?: boolean;
+  /** Names each host after its address. Peer IDs start with that name, which fixes their order. */
+  readonly hasHostnames?: boolean;
   /** Prints the log of each peer. */
   readonly isVerbose?: boolean | undefined;
 }
@@ -166,7 +168,8 @@ export class Fleet {
       isVerbose,
     };
     const node = nodes[this.#instances.size % nodes.length] ?? process.execPath;
-    const child = this.site.start(host, [node, program, JSON.stringify(setup)], {
+    const launcher = this.#plan.hasHostnames ? withHostname(host) : [];
+    const child = this.site.start(host, [...launcher, node, program, JSON.stringify(setup)], {
       stdio: ['ignore', 'inherit', 'pipe'],
       detached: load !== 'idle', // a crowd would leave no share of the processor to other programs
     });
@@ -223,6 +226,12 @@ export class Fleet {
   instance({ pid }: Which): Instance {
     return this.#instances.get(pid) ?? assert.fail(`The fleet has no process ${pid}`);
   }
+}
+
+/** Returns a command prefix that sets the hostname for one process only. */
+function withHostname({ address }: Host): string[] {
+  const name = `host-${address.replace(/\W+/g, '-')}`;
+  return ['unshare', '--uts', 'sh', '-c', `hostname ${name} && exec "$@"`, 'sh'];
 }
 
 export function first<T>(items: readonly T[]): T {

@@ -46,7 +46,7 @@ export type News =
 export type Entry = News & { readonly at: number };
 
 /** The method of the probe that an instance calls. */
-export type Load = 'idle' | 'light' | 'watch' | 'work';
+export type Load = 'idle' | 'light' | 'shortLocks' | 'watch' | 'work';
 
 export class Probe {
   readonly #peer: Peer;
@@ -92,15 +92,17 @@ export class Probe {
     setInterval(() => this.#look(), 100).unref();
   }
 
+  /** Competes for one lock, and holds none for long, so that no claim delays a voter's removal. */
+  shortLocks(): void {
+    setInterval(() => this.#look(), 100).unref();
+    this.#compete();
+  }
+
   /** Works until SIGINT or SIGTERM. Waiting calls begin before the peer is ready. */
   async work(): Promise<void> {
     const peer = this.#peer;
     this.#keepHome(0);
-    this.#repeat('acquire', 200, async () => {
-      const lock = await peer.acquire('crowded');
-      const until = now() + 5;
-      await this.#hold(lock, () => now() < until, 5);
-    });
+    this.#compete();
     await peer.ready().catch(() => {}); // it has closed
     this.#repeat('tryAcquire', 50, async () => {
       const lock = await peer.tryAcquire(`only for ${this.#pid}`);
@@ -152,6 +154,14 @@ export class Probe {
       const run = () => this.#note({ type: 'run', job, due });
       await this.#peer.singleton(job, run, { per: 'fire', remember: 3_600_000 })(due);
       if (job === 'once') this.#note({ type: 'called' });
+    });
+  }
+
+  #compete(): void {
+    this.#repeat('acquire', 200, async () => {
+      const lock = await this.#peer.acquire('crowded');
+      const until = now() + 5;
+      await this.#hold(lock, () => now() < until, 5);
     });
   }
 

@@ -25,6 +25,15 @@ export interface Layout {
   readonly isIpv6?: boolean | undefined;
 }
 
+export type Firewall = 'drop' | 'reject' | 'ICMP reject';
+
+/** Both rejections fail a new connection with ECONNREFUSED. Only a reset closes an open one. */
+const verdicts: Readonly<Record<Firewall, string>> = {
+  drop: 'drop',
+  reject: 'meta l4proto tcp reject with tcp reset',
+  'ICMP reject': 'meta l4proto tcp reject with icmpx type port-unreachable',
+};
+
 /** These programs replace themselves by the next, so the last one has the id of the child. */
 const mortal = ['--pdeathsig', 'KILL'];
 
@@ -88,14 +97,13 @@ export class Site {
   async partition(
     one: readonly Host[],
     other: readonly Host[],
-    how: 'drop' | 'reject',
+    how: Firewall,
   ): Promise<() => Promise<unknown>> {
-    const verdict = how === 'drop' ? 'drop' : 'meta l4proto tcp reject with tcp reset';
     const block = (hosts: readonly Host[], senders: readonly Host[]) => {
       const from = `ip${this.#isIpv6 ? 6 : ''} saddr { ${senders.map((each) => each.address)} }`;
       // A reset passes, because it is the answer of the other firewall.
-      const resets = how === 'drop' ? '' : 'tcp flags rst accept;';
-      const chain = `type filter hook input priority 0; ${resets} ${from} ${verdict};`;
+      const resets = how === 'reject' ? 'tcp flags rst accept;' : '';
+      const chain = `type filter hook input priority 0; ${resets} ${from} ${verdicts[how]};`;
       const table = `table inet cut { chain input { ${chain} }; }`;
       return hosts.map((host) => this.run(host, ['nft', table]));
     };
@@ -105,6 +113,13 @@ export class Site {
         [...one, ...other].map((host) => this.run(host, ['nft', 'flush ruleset'])),
       );
     };
+  }
+
+  /** Blocks new connections from other hosts to a port. Open connections keep working. */
+  async closePort(host: Host, port: number, how: Firewall): Promise<void> {
+    const rule = `iifname eth0 tcp dport ${port} tcp flags & (syn | ack) == syn ${verdicts[how]}`;
+    const chain = `type filter hook input priority 0; ${rule};`;
+    await this.run(host, ['nft', `table inet port { chain input { ${chain} }; }`]);
   }
 
   async #begin({ search }: Layout): Promise<void> {

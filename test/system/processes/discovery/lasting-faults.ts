@@ -1,0 +1,96 @@
+/** Partial network faults that are never repaired. Fixed voters serve all three hosts in each. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Case } from '../case.ts';
+import { now } from '../messages.ts';
+import { Fleet, type Instance, type Plan } from './fleet.ts';
+import type { Page } from './logbook.ts';
+import type { Firewall } from './site.ts';
+
+/**
+ * The oldest peer bootstraps and keeps the only vote, so every fault hits it. Its hostname also
+ * gives it the lowest ID, which makes it the voter that proposes configuration changes.
+ */
+type Instances = Readonly<Record<'oldest' | 'middle' | 'youngest', Instance>>;
+
+type Fault = (fleet: Fleet, instances: Instances, how: Firewall) => Promise<void>;
+
+// A held lock delays a voter's removal. That hides the first lockout, but the second needs it.
+const faults = [
+  { title: 'a broken link', load: 'shortLocks', inject: breakLink },
+  { title: 'a restart beside a broken link', load: 'work', inject: restartBesideBrokenLink },
+  { title: 'a restart beside a closed port', load: 'shortLocks', inject: restartBesideClosedPort },
+] as const;
+
+const firewalls: readonly Firewall[] = ['drop', 'reject', 'ICMP reject'];
+
+export function lastingFaultCases(plan: Plan): Case[] {
+  return firewalls.flatMap((how) => {
+    return faults.map(({ title, load, inject }) => {
+      const name = `lasting ${how}: ${title}`;
+      const work = (fleet: Fleet) => play(fleet, name, inject, how);
+      return { name, run: () => Fleet.run({ ...plan, load, hasHostnames: true }, work) };
+    });
+  });
+}
+
+async function play(fleet: Fleet, name: string, inject: Fault, how: Firewall): Promise<void> {
+  const { logbook, times } = fleet;
+  const oldest = fleet.instance(await fleet.addOne());
+  const middle = fleet.instance(await fleet.addOne());
+  const youngest = fleet.instance(await fleet.addOne());
+  await logbook.formed(3);
+  await servesEveryHost(fleet, 1);
+  try {
+    await logbook.runStep(name, 'the mesh', async () => {
+      await inject(fleet, { oldest, middle, youngest }, how);
+      // A lockout begins only when the voters change, which can take two leases.
+      await sleep(2 * times.lease);
+      await servesEveryHost(fleet, 2);
+    });
+  } catch (error) {
+    logbook.judge(); // a lockout must not hide an illegal history
+    throw error;
+  }
+}
+
+async function breakLink(fleet: Fleet, instances: Instances, how: Firewall): Promise<void> {
+  await fleet.site.partition([instances.oldest.host], [instances.middle.host], how);
+}
+
+async function restartBesideBrokenLink(
+  fleet: Fleet,
+  instances: Instances,
+  how: Firewall,
+): Promise<void> {
+  await breakLink(fleet, instances, how);
+  await sleep(3 * fleet.times.lease);
+  await restart(fleet, instances.youngest);
+}
+
+async function restartBesideClosedPort(
+  fleet: Fleet,
+  instances: Instances,
+  how: Firewall,
+): Promise<void> {
+  await fleet.site.closePort(instances.oldest.host, 7400, how);
+  await restart(fleet, instances.youngest);
+}
+
+async function restart(fleet: Fleet, instance: Instance): Promise<void> {
+  await fleet.end(instance, 'SIGTERM');
+  await fleet.started(fleet.start(instance.host));
+}
+
+/** Waits until every instance has been granted a lock in each half of that many leases in a row. */
+async function servesEveryHost({ logbook, times }: Fleet, leases: number): Promise<void> {
+  const periodMs = times.lease / 2;
+  const isServed = ({ grants }: Page): boolean => {
+    const ends = Array.from({ length: 2 * leases }, (_, index) => now() - index * periodMs);
+    return ends.every((end) => grants.some((at) => at > end - periodMs && at <= end));
+  };
+  await sleep(leases * times.lease);
+  await logbook.until('all three hosts keep getting locks', () => {
+    return logbook.running().filter(isServed).length === 3;
+  });
+}
