@@ -66,7 +66,7 @@ install_nodes() {
 # Installs every supported Node version, and the third-party programs that the tests start.
 install_programs() {
   install_nodes 20.19.3 22.3 24 26
-  from_debian curl mariadb-client-core mariadb-server-core nginx-light prometheus systemd
+  from_debian curl mariadb-client-core mariadb-server-core nginx-light pgbouncer prometheus systemd
   from_conda compose docker-compose
   from_conda deno deno=2.8
   from_conda kubernetes coredns etcd kubernetes-client kubernetes-server

@@ -28,10 +28,13 @@
 //   The database is down for 60 s       Running instances keep granting locks.
 //   The connection is read-only         `register` rejects.
 //   A row is lost                       The next renewal restores it.
+//   PgBouncer in transaction mode       Works, because no statement needs a session.
+//   Commits stall, or a table lock      Renewals fail, but do not use up the server's connections,
+//                                       if the role can read pg_locks and pg_stat_activity (the
+//                                       default).
 //
 // Expected from the design, but not covered by the tests:
 //
-//   PgBouncer in transaction mode       Works, because no statement needs a session.
 //   The pool is exhausted for `ttl`     The instance exits. Use a separate pool.
 //   A failover loses all rows           One mesh if the old instances renew within about 12 s of a
 //                                       new one. Otherwise TWO HOLDERS, until they renew or exit.
@@ -56,14 +59,25 @@ export const schema = `CREATE TABLE IF NOT EXISTS lockmesh_peers (
 // The list comes from a write, so a stale replica cannot answer. A different row with this address
 // counts only if it was renewed after this process registered. Two running processes then list
 // their address twice, which blocks a bootstrap, but a restarted process does not wait for `ttl`.
+// `lock_timeout` keeps renewals from queuing behind a stalled commit. It applies only to this
+// statement, so it cannot affect other clients of a PgBouncer connection.
 const renewSql = `WITH own AS (
   INSERT INTO lockmesh_peers AS peer (id, service, address, expires)
-  VALUES ($1, $2, $3, now() + $4 * interval '1 ms')
+  SELECT $1, $2, $3, now() + $4 * interval '1 ms' FROM set_config('lock_timeout', '2s', true)
   ON CONFLICT (id) DO UPDATE SET renewed = now(), expires = greatest(peer.expires, excluded.expires)
   RETURNING created)
 SELECT address FROM lockmesh_peers, own
 WHERE service = $2 AND id <> $1 AND expires > now() AND NOT has_left
   AND (address <> $3 OR renewed > own.created)`;
+
+// A write keeps its server connection after the client gives up, and `lock_timeout` covers neither
+// the commit nor a table lock, for which a statement waits before it runs. This query counts such
+// writes without locking the table. It includes those of other processes, because each restart
+// would otherwise add one. It omits sessions that wait for their client, which may be dead.
+const stalledSql = `SELECT count(*) AS stalled FROM pg_locks JOIN pg_stat_activity USING (pid)
+WHERE datname = current_database() AND relation = to_regclass('lockmesh_peers')
+  AND mode = 'RowExclusiveLock' AND wait_event_type IS DISTINCT FROM 'Client'
+  AND (NOT granted OR query_start < now() - interval '3 s')`;
 
 // A delayed renewal would restore a deleted row, even after its query has timed out in the client.
 // The row is therefore only marked, and an instance that leaves a day later deletes it.
@@ -79,6 +93,9 @@ const checkIntervalMs = 250;
 const exitMarginMs = 1_000;
 const queryTimeoutMs = 4_000;
 const pendingQueriesMax = 8;
+/** More than one instance's pool, so that one locked row does not stop the other instances. */
+const stalledWritesMax = 4;
+const insufficientPrivilege = '42501';
 /** Leaves time to log an unanswered renewal before the exit. */
 const ttlMsMin = 8_000;
 const ttlMsMax = 86_400_000;
@@ -99,9 +116,9 @@ export async function register(options) {
   const label = `Instance ${address} of "${service}"`;
   /** When the last acknowledged renewal was sent. The database cannot have run it any earlier. */
   let renewedAt = performance.now();
-  let pendingQueries = 0;
   /** 'registering', 'registered', 'failing' or 'left' */
   let state = 'registering';
+  const sendRenewal = limitRenewals(query, () => state === 'left');
 
   /** Allows for 1% of clock drift. */
   const remainingMs = () => renewedAt + 0.99 * ttl - exitMarginMs - performance.now();
@@ -117,20 +134,12 @@ export async function register(options) {
 
   /** Each call sends its own statement, because a bootstrap needs a list from after the call. */
   async function renew(sentAt) {
-    if (pendingQueries >= pendingQueriesMax) {
-      throw new Error(`${pendingQueries} queries are unanswered, so check the pool's timeouts`);
-    }
-    pendingQueries++;
-    try {
-      const result = await query(renewSql, [id, service, address, ttl]);
-      if (state === 'left') throw new Error('leave() was called');
-      exitIfExpired(); // a late response must not hide a missed deadline
-      const others = addressesIn(result);
-      renewedAt = Math.max(renewedAt, sentAt);
-      return [address, ...others];
-    } finally {
-      pendingQueries--;
-    }
+    const result = await sendRenewal([id, service, address, ttl]);
+    if (state === 'left') throw new Error('leave() was called');
+    exitIfExpired(); // a late response must not hide a missed deadline
+    const others = addressesIn(result);
+    renewedAt = Math.max(renewedAt, sentAt);
+    return [address, ...others];
   }
 
   async function discover() {
@@ -179,6 +188,47 @@ export async function register(options) {
   const renewer = setInterval(() => discover().catch(() => {}), renewIntervalMs).unref();
   const watchdog = setInterval(exitIfExpired, checkIntervalMs).unref();
   return { discover, leave };
+}
+
+/** Returns a function that sends a renewal, unless too many wait in this process or the server. */
+function limitRenewals(query, hasLeft) {
+  let pendingQueries = 0;
+  /** Whether a renewal has succeeded since the last one was sent. */
+  let isWritable = false;
+  return async (values) => {
+    if (pendingQueries >= pendingQueriesMax) {
+      throw new Error(`${pendingQueries} queries are unanswered, so check the pool's timeouts`);
+    }
+    pendingQueries++;
+    try {
+      if (!isWritable) await throwIfStalled(query);
+      if (hasLeft()) throw new Error('leave() was called');
+      isWritable = false;
+      const result = await query(renewSql, values);
+      isWritable = true;
+      return result;
+    } finally {
+      pendingQueries--;
+    }
+  };
+}
+
+/** Asks the server, because a client cannot tell a stalled write from a dead connection. */
+async function throwIfStalled(query) {
+  let result;
+  try {
+    result = await query(stalledSql, []);
+  } catch (error) {
+    // A role that may not read these views must still be able to register.
+    if ((error?.cause?.code ?? error?.code) === insufficientPrivilege) return;
+    throw error;
+  }
+  const stalled = Number(result?.rows?.[0]?.stalled);
+  if (stalled >= stalledWritesMax) {
+    throw new Error(
+      `${stalled} earlier writes are stalled, so check for locks and a failed standby`,
+    );
+  }
 }
 
 function addressesIn(result) {

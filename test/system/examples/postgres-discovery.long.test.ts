@@ -22,7 +22,7 @@ function ageRows(interval: string) {
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }); // only `discover` renews
-  await query('RESET ALL');
+  await query('RESET ALL; RESET ROLE');
   await query(`${schema}; TRUNCATE lockmesh_peers`);
 });
 afterAll(async () => {
@@ -79,6 +79,17 @@ test.each([false, true])('a delayed renewal cannot undo leave (row lost: %s)', a
   await leave();
   await query(text, values);
   expect(await discover()).toEqual([other]);
+});
+
+test("a renewal does not change the session's lock_timeout", async () => {
+  await start(one);
+  expect((await query('SHOW lock_timeout')).rows).toEqual([{ lock_timeout: '0' }]);
+});
+
+test('a role that may not read pg_locks can register', async () => {
+  await query(`CREATE ROLE limited; GRANT ALL ON lockmesh_peers TO limited;
+    REVOKE SELECT ON pg_locks FROM PUBLIC; SET ROLE limited`);
+  expect(await (await start(one)).discover()).toEqual([one]);
 });
 
 test('leave deletes only rows that expired over a day ago', async () => {

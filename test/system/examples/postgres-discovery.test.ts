@@ -7,7 +7,13 @@ import { register } from '../../../examples/deploy/postgres-discovery.mjs';
 const address = '10.0.0.1:7400';
 const url = 'postgres://billing:hunter2@localhost/billing';
 const query = vi.fn();
-const options = { query, service: 'billing', address };
+const countStalled = vi.fn();
+const options = {
+  query: (text: string, values: unknown[]) =>
+    text.includes('pg_locks') ? countStalled() : query(text, values),
+  service: 'billing',
+  address,
+};
 const advance = vi.advanceTimersByTimeAsync;
 const hang = () => new Promise(() => {});
 const answer = async () => ({ rows: [] });
@@ -17,6 +23,7 @@ const logs = () => vi.mocked(console.error).mock.calls.flat();
 beforeEach(() => {
   vi.useFakeTimers();
   query.mockReset().mockImplementation(answer);
+  countStalled.mockReset().mockResolvedValue({ rows: [{ stalled: '0' }] });
   vi.spyOn(console, 'error').mockImplementation(() => {});
   vi.spyOn(process, 'exit').mockImplementation(() => vi.clearAllTimers() as never);
 });
@@ -76,6 +83,7 @@ test('renews every 2 s, even if the peer never calls discover', async () => {
   await register(options);
   await advance(400_000);
   expect(query).toHaveBeenCalledTimes(201);
+  expect(countStalled).toHaveBeenCalledOnce();
   expect(logs()).toEqual([]);
 });
 
@@ -144,6 +152,25 @@ test('keeps at most eight queries pending, and resumes when they finish', async 
   query.mockImplementation(answer);
   await advance(400_000);
   expect(process.exit).not.toHaveBeenCalled();
+});
+
+test.each([
+  ['finds stalled writes', async () => ({ rows: [{ stalled: '4' }] })],
+  ['fails', () => Promise.reject(new Error('timeout'))],
+  ['hangs', hang],
+])('stops writing, and still exits in time, if the check %s', async (_, check) => {
+  await register(options);
+  query.mockClear().mockImplementation(hang);
+  countStalled.mockImplementation(check);
+  await advance(177_300);
+  expect(query).toHaveBeenCalledOnce();
+  expect(process.exit).toHaveBeenCalledWith(1);
+});
+
+test('writes no row if register has timed out during the check', async () => {
+  countStalled.mockImplementation(answerAfter(5_000));
+  await Promise.all([expect(register(options)).rejects.toThrow('no response'), advance(6_000)]);
+  expect(query).not.toHaveBeenCalled();
 });
 
 test('after leave, an instance does not list, renew or exit', async () => {
