@@ -9,9 +9,10 @@
 //   pool.on('error', (error) => console.error(error.message));
 //   const query = (text, values) => pool.query(text, values);
 //   const address = `${ip}:7400`; // where the other instances reach this one
-//   const { discover, leave } = await register({ query, service: 'billing', address });
+//   const mesh = 'billing-production'; // a different name for each service and environment
+//   const { discover, leave } = await register({ query, service: mesh, address });
 //   const listen = { port: 7400 };
-//   const peer = await createPeer({ discover, discoveryDelay: 2_000, listen, secret });
+//   const peer = await createPeer({ discover, discoveryDelay: 2_000, listen, mesh, secret });
 //
 //   // On SIGTERM, in this order:
 //   await peer.close({ drain: 10_000 });
@@ -20,9 +21,16 @@
 //
 // Use the same `lease` and `discoveryDelay` everywhere: a bootstrap waits for both, which is the
 // only margin for a paused process. `lock.deadline` does not reflect the exit. Switching from a
-// different `discover` value requires a full shutdown. The times below are for the default `lease`.
+// different `discover` value, `service` or `mesh` requires a full shutdown.
 //
-// Tested with PostgreSQL 15:
+// A read-only database stops the whole service after `ttl`, because every instance exits.
+//
+// Any process that exits without `leave()` blocks a cold start for up to `ttl` if its address
+// becomes unresponsive. Only if you know that its host is off, delete its row:
+//
+//   DELETE FROM lockmesh_peers WHERE service = 'billing-production' AND address = '10.0.0.5:7400';
+//
+// The times below are for the default `lease`. Tested with PostgreSQL 15:
 //
 //   A host is isolated                  Its instance exits, and the others recover.
 //   The database is down for 60 s       Running instances keep granting locks.
