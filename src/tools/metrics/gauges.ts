@@ -9,6 +9,7 @@ import type { VoterStatus } from '../../peer/api/status.ts';
 import type { Life } from '../../peer/driver/core-context.ts';
 import type { StandingSingleton } from '../../peer/elections/standing-singleton.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
+import type { Source } from '../../peer/options/resolve-discovery.ts';
 import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
 import { observePeer } from '../observer/observe-peer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
@@ -21,6 +22,7 @@ export interface MeasuredPeer {
   readonly peer: Peer;
   readonly life: Readonly<Life>;
   readonly mesh: CurrentMesh;
+  readonly source: Source | undefined;
   readonly meter: LockMeter;
   readonly workers: Iterable<StandingSingleton>;
   jobs(): Promise<JobsReport | null>;
@@ -36,6 +38,13 @@ interface Reading {
 
 /** A single value, or one value per peer or job. `id` and `ids` are the label values. */
 type Values = number | readonly (readonly [id: string, value: number, ...ids: string[]])[];
+
+const sourceLabels: Readonly<Record<Source['kind'], string>> = {
+  folder: 'directory',
+  function: 'function',
+  kubernetes: 'kubernetes',
+  name: 'dns',
+};
 
 /** Each member's comment is appended to its help text in docs/api/metrics.md. */
 const readings: Readonly<Record<string, Reading>> = {
@@ -120,6 +129,19 @@ const readings: Readonly<Record<string, Reading>> = {
     read: ({ peer }) => {
       const foundedAt = peer.status().discovery?.foundedAt;
       return foundedAt ? foundedAt / 1_000 : [];
+    },
+  },
+  /**
+   * `source` is `directory`, `dns`, `function` or `kubernetes`. A ready member normally reports 0,
+   * because only voters keep reading the source. Absent without `discover`, and after `close()`.
+   */
+  discovery_failing: {
+    help: '1 while this peer cannot read its discovery source.',
+    labels: ['source'],
+    read: ({ life, peer, source }) => {
+      if (source === undefined || life.state === 'closed') return [];
+      const hasFailed = peer.status().discovery?.waiting?.code === 'no-list';
+      return [[sourceLabels[source.kind], Number(hasFailed)]];
     },
   },
   changing: {

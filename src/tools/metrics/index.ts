@@ -87,7 +87,9 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const meter = new LockMeter(context, instruments);
   const { labels } = meter;
   runtime.meter = meter;
-  peers.set(key, { peer, life, mesh, meter, workers: context.workers, jobs: jobsReader(context) });
+  const { options, workers } = context;
+  const source = options.discovery?.source;
+  peers.set(key, { peer, life, mesh, source, meter, workers, jobs: jobsReader(context) });
   emitter.add('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
   const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
   emitter.add('close', stop);

@@ -73,6 +73,64 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: lockmesh_voters_needed{peer="a"}
+        values: '1+0x20'
+      - series: lockmesh_links{peer="a"}
+        values: '2+0x20'
+      - series: lockmesh_discovery_failing{peer="a",source="dns"}
+        values: '0+0x20'
+      - series: lockmesh_voters_needed{peer="b"}
+        values: '2+0x16 1+0x3'
+      - series: lockmesh_links{peer="b"}
+        values: '2+0x20'
+      - series: lockmesh_discovery_failing{peer="b",source="dns"}
+        values: '0+0x20'
+      - series: lockmesh_voters_needed{peer="pair"}
+        values: '1+0x20'
+      - series: lockmesh_links{peer="pair"}
+        values: '1+0x20'
+      - series: lockmesh_discovery_failing{peer="pair",source="dns"}
+        values: '0+0x20'
+      - series: lockmesh_voters_needed{peer="single-host"}
+        values: '1+0x20'
+      - series: lockmesh_links{peer="single-host"}
+        values: '2+0x20'
+      - series: lockmesh_discovery_failing{peer="single-host",source="directory"}
+        values: '0+0x20'
+      - series: lockmesh_voters_needed{peer="fixed"}
+        values: '1+0x20'
+      - series: lockmesh_links{peer="fixed"}
+        values: '2+0x20'
+    alert_rule_test:
+      - alertname: LockmeshOneVoter
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, severity: warning }
+            exp_annotations:
+              summary: a is the only voter in a mesh of three or more peers.
+              description: >-
+                Run npx lockmesh doctor. Check that discovery lists every instance, and that the
+                peer port is open on every host.
+
+  - interval: 1m
+    input_series:
+      - series: lockmesh_discovery_failing{peer="a",source="dns"}
+        values: '0+0x17 1 1 0'
+      - series: lockmesh_discovery_failing{peer="b",source="dns"}
+        values: '0+0x18 1 0'
+    alert_rule_test:
+      - alertname: LockmeshDiscoveryFailing
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: { peer: a, source: dns, severity: warning }
+            exp_annotations:
+              summary: a cannot read its discovery source.
+              description: Postpone deployments, and search the logs for no-list.
+      - alertname: LockmeshDiscoveryFailing
+        eval_time: 20m
+
+  - interval: 1m
+    input_series:
       - series: lockmesh_losses_total{peer="a",reason="lease"}
         values: '0+0x15 1+0x4'
       - series: lockmesh_losses_total{peer="b",reason="lease"}
