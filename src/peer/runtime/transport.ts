@@ -19,12 +19,23 @@ export interface Transport {
   dial(url: string): Connection;
   /** The local IP address of the latest successful dial, if the transport knows it. */
   readonly localIp?: string | undefined;
+  /** The certificates that this peer currently presents. Absent if it does not use TLS. */
+  readonly certificates?: { list(): readonly OwnCertificate[] } | undefined;
   /**
    * Sets the certificates for new connections. Absent if the transport has no TLS.
    *
    * @throws {ConfigError} if the certificates are invalid; the previous ones then stay in use
    */
   setSecureContext?(tls: TlsOptions): void;
+}
+
+export interface OwnCertificate {
+  readonly option: 'tls.cert' | 'listen.server';
+  readonly issuedAt: number;
+  /** When the certificate expires, or a CA certificate in its chain if that is earlier. */
+  readonly expiresAt: number;
+  /** The subject of that CA certificate, or `null` if the certificate itself expires first. */
+  readonly ca: string | null;
 }
 
 export interface Listener {

@@ -30,6 +30,7 @@ import { causeOfDial } from './dial-cause.ts';
 import { delayFailedWrites } from './failed-writes.ts';
 import { limitToHandshake } from './handshake-budget.ts';
 import { HostLookups } from './host-lookups.ts';
+import { OwnCertificates } from './own-certificates.ts';
 import { listenOnFile, listenOnPort, remoteOf } from './own-port.ts';
 import { checkRenewal, secureOptions } from './secure-options.ts';
 import { listenOnServer } from './shared-server.ts';
@@ -100,6 +101,7 @@ type OnConnection = (connection: Connection) => void;
 
 export class WebSocketTransport implements Transport {
   localIp: string | undefined;
+  readonly certificates: OwnCertificates | undefined;
   readonly #options: WebSocketTransportOptions;
   #tls: TlsOptions | undefined;
   /** The CAs for verifying a shared server's clients, or `null` without `checksClients`. */
@@ -110,6 +112,7 @@ export class WebSocketTransport implements Transport {
   constructor(options: WebSocketTransportOptions) {
     this.#options = options;
     this.#tls = options.tls;
+    this.certificates = OwnCertificates.of(options.listen, options.tls);
     this.#clientCas = options.checksClients ? readCaCertificates(options.tls?.ca) : null;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
   }
@@ -143,6 +146,7 @@ export class WebSocketTransport implements Transport {
   setSecureContext(tls: TlsOptions): void {
     checkRenewal(tls, this.#listener && this.#tls);
     this.#tls = tls;
+    this.certificates?.onRenewal(tls);
     if (this.#clientCas && tls.ca) this.#clientCas = readCaCertificates(tls.ca);
     this.#listener?.setSecureContext?.(tls);
   }

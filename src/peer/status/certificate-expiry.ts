@@ -1,0 +1,52 @@
+/**
+ * Warns before a peer's TLS certificate expires. Open connections outlive their certificates, so
+ * the first symptom would otherwise be an outage during the next deploy.
+ */
+
+import { describeExpiry } from '../api/certificate-text.ts';
+import type { Warner } from '../events/warnings.ts';
+import { isoOf } from '../runtime/iso-time.ts';
+import type { Runtime, Timer } from '../runtime/runtime.ts';
+import type { OwnCertificate } from '../runtime/transport.ts';
+
+const dayMs = 86_400_000;
+const noticeMsMax = 14 * dayMs;
+
+/**
+ * The final part of its lifetime in which a short-lived certificate counts as expiring. Automatic
+ * renewal usually starts when a third or a half remains, so this leaves time for retries.
+ */
+const noticeFraction = 1 / 6;
+
+/** The peer polls, because neither a shared server's renewal nor a clock change has an event. */
+const checkIntervalMs = 60_000;
+
+/** Returns the first certificate to expire among those whose renewal is overdue. */
+export function expiringCertificateOf(runtime: Runtime): OwnCertificate | undefined {
+  const overdue = runtime.transport.certificates?.list().filter(({ issuedAt, expiresAt }) => {
+    const noticeMs = Math.min(noticeMsMax, (expiresAt - issuedAt) * noticeFraction);
+    return expiresAt - runtime.wall() <= noticeMs;
+  });
+  return overdue?.sort((one, other) => one.expiresAt - other.expiresAt)[0];
+}
+
+/** Warns of each expiring certificate once a day, and again as soon as it has expired. */
+export function watchCertificates(runtime: Runtime, warner: Warner): Timer | undefined {
+  if (runtime.transport.certificates === undefined) return undefined;
+  let last = { message: '', at: 0 };
+  const check = (): void => {
+    const certificate = expiringCertificateOf(runtime);
+    if (certificate === undefined) return;
+    const { what, why, mend } = describeExpiry({
+      ...certificate,
+      time: isoOf(certificate.expiresAt),
+      hasExpired: certificate.expiresAt < runtime.wall(),
+    });
+    const message = `${what} ${why} ${mend}`;
+    if (message === last.message && runtime.monotonic() - last.at < dayMs) return;
+    last = { message, at: runtime.monotonic() };
+    warner.warn({ type: 'certificate-expiry', message });
+  };
+  check();
+  return runtime.collector?.repeat(checkIntervalMs, check);
+}
