@@ -7,6 +7,7 @@ import manifest from '../../../package.json' with { type: 'json' };
 import type { LinkStatus } from '../../peer/connections/remote.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
+import { expiringCertificateOf } from '../../peer/status/certificate-expiry.ts';
 import { protocolVersions } from '../../protocol/wire/version.ts';
 import type { LinkReport, PeerCounts, PeerReport } from './report.ts';
 
@@ -18,6 +19,7 @@ export function ownReport(parts: PeerParts): PeerReport {
   const { stateFile: path } = options;
   const { message: fault = null, detail } = durable.fault ?? {};
   const events = [...journal.warnings, ...journal.changes, ...journal.losses];
+  const expiringCertificate = expiringCertificateOf(runtime);
   const status = peer.status();
   const voters = status.voters.map((it) => ({ ...it, url: it.url && redactUrl(it.url) }));
   return {
@@ -39,6 +41,7 @@ export function ownReport(parts: PeerParts): PeerReport {
     events: events.sort((one, other) => one.at - other.at),
     stalls: [...journal.stalls],
     stateFile: path === null ? null : { path, fault, ...(detail && { detail }) },
+    ...(expiringCertificate && { expiringCertificate }),
     counts: countsOf(parts),
   };
 }

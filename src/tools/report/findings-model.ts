@@ -131,6 +131,11 @@ export const findingKinds = [
    */
   'certificate',
   /**
+   * A peer's TLS certificate expires soon (`!`) or has expired (`✕`). See
+   * docs/api/warnings.md#certificate-expiry. Peers running 0.6.0 or earlier are not checked.
+   */
+  'certificate-expiry',
+  /**
    * A hostname in `voters` does not resolve. Correct the DNS record or the hostname, or start the
    * container that the hostname belongs to.
    */

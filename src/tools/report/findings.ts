@@ -11,6 +11,7 @@ import {
   mismatchKinds,
   reportsOf,
 } from './findings-addresses.ts';
+import { certificateFindingsOf } from './findings-certificates.ts';
 import { discoveringPeersOf, discoveryFindingsOf } from './findings-discovery.ts';
 import { formatLead, linkFindingsOf } from './findings-links.ts';
 import {
@@ -59,6 +60,7 @@ export function findingsOf(report: MeshReport, listing: Listing = noListing): re
     ...report.peers.flatMap(({ id }) => findUnresponsivePeer(id, report)),
     ...peers.flatMap(findFailedWrite),
     ...peers.flatMap((peer) => findStall(peer, report)),
+    ...certificateFindingsOf(report),
     ...findWrongClocks(report),
     ...findTwoVoters(report),
   ].sort((one, other) => rankOf(one) - rankOf(other));
