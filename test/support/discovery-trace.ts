@@ -40,6 +40,7 @@
  * Network:
  *
  *     cut a · mend a                make a unresponsive to all other peers, or reconnect it
+ *     drop a b · reject a b         a firewall drops or refuses connections between a and b
  *     nolinks a [no]                a responds to queries, but cannot link; `no` reverts this
  *     note a · late a b             save a's discovery report, and deliver it to b later
  *     mute x y · mute list          delay the results of queries to x and y, or of lookups
@@ -141,6 +142,8 @@ class Player {
   readonly #peers = new Map<string, Peer>();
   readonly #noted = new Map<string, Report>();
   readonly #questions = new Set<string>();
+  /** The action for each pair of peers, such as `a b`. */
+  readonly #firewall = new Map<string, 'drop' | 'reject'>();
   #source = { platform: network, delayMs: 30_000 };
   #list: readonly string[] = [];
   #extra: readonly string[] = [];
@@ -169,6 +172,8 @@ class Player {
     else if (command === 'interfaces') set({ addresses: words.slice(1) });
     else if (command === 'lookups') this.#printLookUps(id);
     else if (command === 'leave') set({ isLeaving: true });
+    else if (command === 'drop' || command === 'reject')
+      this.#firewall.set(`${id} ${more}`, command).set(`${more} ${id}`, command);
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
@@ -334,6 +339,7 @@ class Player {
   #ask(peer: Peer, address: string): Result {
     const other = this.#peers.get(address.replace(/6$/, ''));
     if (other === undefined || other.refuses) return { kind: 'refuses' };
+    if (this.#firewall.get(`${peer.id} ${other.id}`) === 'reject') return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '', cause: 'timeout' };
     if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };
     const report = this.#reportOf(other);
@@ -354,6 +360,7 @@ class Player {
   }
 
   #reaches(peer: Peer, other: Peer): boolean {
+    if (this.#firewall.has(`${peer.id} ${other.id}`)) return false;
     return peer === other || (!peer.isCut && !other.isCut && other.wakesAt <= this.#now);
   }
 

@@ -32,6 +32,7 @@ import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, isListed, type Query } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
+import { hasHiddenRival } from './reachability.ts';
 import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
 import { delayOpeningUntil } from './step-time.ts';
 import { Survivors } from './survivors.ts';
@@ -382,6 +383,7 @@ export class Bootstrap {
     // Peers announce before their final queries, so at least one of two rivals sees the other
     // (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
+    if (hasHiddenRival(contacts, now)) return asking;
     // A firewall that refuses connections would give each instance its own mesh. This peer and the
     // responding addresses together must therefore outnumber the refusing addresses (rule 13.8).
     if (!this.#options.platform.hasFirewalls) return null;

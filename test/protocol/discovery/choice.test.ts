@@ -35,7 +35,8 @@ function peerOf(text: string) {
   const isProven = !marks.includes('new');
   const isListed = !marks.includes('unlisted');
   const wasVoter = marks.includes('voted');
-  return { id, note, link, hasMoved, isUnreachable, isProven, isListed, wasVoter };
+  const mayEndLockout = marks.includes('untried');
+  return { id, note, link, hasMoved, isUnreachable, isProven, isListed, mayEndLockout, wasVoter };
 }
 
 function peersOf(text: string) {
@@ -64,6 +65,9 @@ function electorateOf(voters: string, members: string, self = 'a') {
 describe('the first linked voter proposes', () => {
   test.each([
     ['nothing for two peers', 'a', 'b', null],
+    ['a member that a locked-out peer may reach', 'a', 'b:untried', 'b'],
+    ['no unlisted member for a locked-out peer', 'a', 'b:untried:unlisted', null],
+    ['no unproven member for a locked-out peer', 'a', 'b:untried:new', null],
     ['three voters for three peers', 'a', 'b c d', 'a b c'],
     ['nothing while both other peers are unproven', 'a', 'b:new c:new', null],
     ['three voters once one other peer is proven', 'a', 'b:new c:new d', 'a b d'],

@@ -54,7 +54,7 @@ export interface Transition {
  * These affect only messages, timers, pauses and failed lookups, which the model does not have. A
  * missing name costs states, but hides none.
  */
-const ignoredFields = new Set(['wait', 'wakeAt', 'since', '_outputs', '_busyMs']);
+const ignoredFields = new Set(['wakeAt', '_outputs', '_busyMs']);
 
 /** The serials in these classes number requests. Every other serial is a threshold for them. */
 const requestClasses = new Set(['Contacts', 'LookUps']);
@@ -132,6 +132,8 @@ export class Discoveries {
       if ('isPending' in fields) parts.push(fields.isPending);
       for (const name in fields) {
         if (ignoredFields.has(name)) continue;
+        // Only the time for which an address has been unresponsive decides anything (rule 13.23).
+        if (name === 'since' && fields.kind !== 'silent') continue;
         const value = fields[name];
         const isSerial = typeof value === 'number' && /serial$/i.test(name);
         if (isSerial) serials.push(value);
