@@ -92,7 +92,15 @@ function partitionOf({ peers, scope }: World): Action {
     spends: 'partitions',
     isPossible: () => true,
     take() {
-      for (const peer of peers) if (scope.apart?.includes(peer.id)) peer.set('isCutOff', 1);
+      const affected = peers.filter(({ id }) => !scope.bridges?.includes(id));
+      const isApart = ({ id }: Peer): boolean => scope.apart?.includes(id) === true;
+      for (const peer of affected) {
+        const others = affected.filter((other) => isApart(other) !== isApart(peer));
+        peer.set(
+          'cutOffFrom',
+          others.reduce((bits, { bit }) => bits | bit, 0),
+        );
+      }
     },
   };
 }

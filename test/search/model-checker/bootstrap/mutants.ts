@@ -63,6 +63,15 @@ A peer that is new in the last list passes a vote on afterwards, and the lookup 
 - if (mayHaveVoted && this.#isAdded(contact)) this.#repeatFinalLookUp();
 + void mayHaveVoted;`);
 
+const yieldingPeerOpens = parseMutant(`yielding-peer-opens: check model-checker, rules 13.23 13.5
+After a lease, a blocked peer ignores the unresponsive address, instead of only yielding.
+@ src/protocol/discovery/bootstrap.ts
+- if (result?.kind !== 'silent') continue;
++ if (result?.kind !== 'silent' || now - result.since >= this.#options.leaseMs) continue;
+@ src/protocol/discovery/bootstrap.ts
+- if (next.kind === 'silent') return true;
++ if (next.kind === 'silent') return false;`);
+
 export const bootstrapMutants: readonly BootstrapMutant[] = [
   ...Object.entries(namesByScope).flatMap(([scope, names]) =>
     names.map((name) => ({ name, mutant: mutantNamed(name), scopes: [scopeNamed(scope)] })),
@@ -70,6 +79,11 @@ export const bootstrapMutants: readonly BootstrapMutant[] = [
   { name: joinCarriesLocks.name, mutant: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
   { name: lateExitIsIgnored.name, mutant: lateExitIsIgnored, scopes: [scopeNamed('late-exit')] },
   { name: lateVoteIsIgnored.name, mutant: lateVoteIsIgnored, scopes: [scopeNamed('late-voter')] },
+  {
+    name: yieldingPeerOpens.name,
+    mutant: yieldingPeerOpens,
+    scopes: [scopeNamed('dns-broken-link')],
+  },
   ...listingMutants.map(({ mutant, scope }) => {
     return { name: mutant.name, mutant, scopes: [scopeNamed(scope)] };
   }),

@@ -38,8 +38,8 @@ const offsets = {
   status: 19,
   /** One of `deadStatuses`. */
   deadPod: 20,
-  /** Whether it is behind the partition. */
-  isCutOff: 21,
+  /** One bit for each peer from which the partition separates it. */
+  cutOffFrom: 21,
 };
 
 type Field = keyof typeof offsets;
@@ -99,7 +99,7 @@ export class Peer {
   }
 
   reaches(other: Peer): boolean {
-    return this.get('isCutOff') === other.get('isCutOff');
+    return (this.get('cutOffFrom') & other.bit) === 0;
   }
 
   /** The words that its `OwnState` depends on, with six bits for each. */

@@ -76,6 +76,8 @@ export interface BootstrapScope {
   readonly tokenNamesNoPod?: boolean;
   /** The peers that the `partition` action separates from the others, for the rest of the path. */
   readonly apart?: string;
+  /** The peers that still reach both sides of the partition. */
+  readonly bridges?: string;
   /** The peers whose queries across the partition may take any time. The others fail promptly. */
   readonly hanging?: string;
   /** Whether the partition is a firewall that refuses connections. By default, they time out. */

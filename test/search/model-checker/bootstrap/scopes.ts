@@ -205,5 +205,30 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
       start d, late-report c>d, vote c>d, crash c`,
     goals: ['unlisted voter', 'bootstrapping peer joins the old mesh'],
   },
+  {
+    name: 'bootstrap-dns-broken-link',
+    platform: 'dns',
+    // Only b reaches the old voter, whose quorum can return at any time (rule 13.23).
+    peers: ['new', 'new', 'voter'],
+    active: 'ab',
+    apart: 'a',
+    bridges: 'b',
+    timing: { delayMs: 2_000 },
+    budgets: { beats: 4, partitions: 1, quorums: 1 },
+    prelude: 'partition',
+    goals: ['b opens', 'a waits for a hidden voter', 'opens after all quorums'],
+  },
+  {
+    name: 'bootstrap-dns-link-returns',
+    platform: 'dns',
+    // a yields to b, and competes with it again once c responds.
+    peers: ['new', 'new', 'holder'],
+    active: 'ab',
+    victims: 'c',
+    timing: { delayMs: 2_000 },
+    budgets: { beats: 4, timeouts: 3 },
+    prelude: 'list a, list b, ask a>b, timeout a>c',
+    goals: ['a opens', 'b opens'],
+  },
   ...listingScopes,
 ];
