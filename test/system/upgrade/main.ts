@@ -15,6 +15,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type BuiltRelease, build, type Release, releases } from '../../support/released.ts';
 import { asRoot, type Cases, readFlags, runCases } from '../../support/run-cases.ts';
+import { times } from '../processes/discovery/fleet.ts';
+import { requireProgressBeside } from '../processes/discovery/lasting-faults.ts';
 import { newKinds } from '../processes/kinds.ts';
 import { Mesh } from '../processes/mesh.ts';
 import { requireFoundings } from './bootstraps.ts';
@@ -81,6 +83,12 @@ function addCases(release: Release): void {
     })) {
       cases[`${release.commit}: small fleets ${where}`] = asRoot(async () => {
         await requireFleets(await built(release), isInFolder);
+      });
+    }
+    // 0.2.0 is the first release whose voters report that they are linked to all others.
+    if (release.commit === 'd64ef6bf' || release === releases.at(-1)) {
+      cases[`${release.commit}: lasting network faults beside its peer`] = asRoot(async () => {
+        await requireProgressBeside(startOf(await built(release)).lockmesh, { times: times.short });
       });
     }
     // The last release that saves no runs.

@@ -15,6 +15,14 @@ type Instances = Readonly<Record<'oldest' | 'middle' | 'youngest', Instance>>;
 
 type Fault = (fleet: Fleet, instances: Instances, how: Firewall) => Promise<void>;
 
+interface Trial {
+  readonly name: string;
+  readonly inject: Fault;
+  readonly how: Firewall;
+  /** The library of the youngest instance. By default, the current one. */
+  readonly library?: string;
+}
+
 // A held lock delays a voter's removal. That hides the first lockout, but the second needs it.
 const faults = [
   { title: 'a broken link', load: 'shortLocks', inject: breakLink },
@@ -28,16 +36,30 @@ export function lastingFaultCases(plan: Plan): Case[] {
   return firewalls.flatMap((how) => {
     return faults.map(({ title, load, inject }) => {
       const name = `lasting ${how}: ${title}`;
-      const work = (fleet: Fleet) => play(fleet, name, inject, how);
+      const work = (fleet: Fleet) => play(fleet, { name, inject, how });
       return { name, run: () => Fleet.run({ ...plan, load, hasHostnames: true }, work) };
     });
   });
 }
 
-async function play(fleet: Fleet, name: string, inject: Fault, how: Firewall): Promise<void> {
+/**
+ * Runs the faults beside a released peer. It is the youngest, so it must vouch for a voter,
+ * bootstrap while the others yield, and be noticed when it is locked out.
+ */
+export async function requireProgressBeside(library: string, plan: Plan): Promise<void> {
+  const runs = faults.map(({ title: name, load, inject }) => {
+    const work = (fleet: Fleet) => play(fleet, { name, inject, how: 'drop', library });
+    return Fleet.run({ ...plan, load, hasHostnames: true }, work);
+  });
+  await Promise.allSettled(runs); // no fleet outlives the check
+  await Promise.all(runs);
+}
+
+async function play(fleet: Fleet, { name, inject, how, library }: Trial): Promise<void> {
   const { logbook, times } = fleet;
   const oldest = fleet.instance(await fleet.addOne());
   const middle = fleet.instance(await fleet.addOne());
+  fleet.library = library ?? fleet.library;
   const youngest = fleet.instance(await fleet.addOne());
   await logbook.formed(3);
   await servesEveryHost(fleet, 1);
