@@ -1,6 +1,7 @@
 /**
  * One run of a discovery story. All instances run service.ts. Every period without a grant must
- * stay within its budget. The run must end with one mesh that has the right number of voters.
+ * stay within its budget. The run must end with one mesh that has the right number of voters,
+ * and that keeps working with a broken link.
  */
 
 import type { Peer, WarningType } from '../../../src/peer/index.ts';
@@ -18,6 +19,7 @@ import { Stream } from '../../../src/sim/world/random.ts';
 import { Budget, lookMs, promptMs } from './budget.ts';
 import type { JobGoal } from './job-terms.ts';
 import { JudgedRun } from './judged-run.ts';
+import { requireProgressUnderFault } from './lasting-fault.ts';
 import { PlatformEffects } from './platform-effects.ts';
 import { Service } from './service.ts';
 
@@ -335,6 +337,7 @@ export class DeployedRun extends JudgedRun {
     sim.checkAtRest();
     const isFalse = this.isMild && service.warnings.has('two-meshes');
     this.check('warnings', !isFalse, 'One mesh ran, but a peer warns of two-meshes');
+    await requireProgressUnderFault(this);
   }
 
   #describe(): string {

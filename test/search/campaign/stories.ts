@@ -14,6 +14,7 @@ import { storiesOfExitedVoters } from './stories-of-exited-voters.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
+import { storiesOfLastingFaults } from './stories-of-lasting-faults.ts';
 import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
 import { deployedResults, storiesOfResults } from './stories-of-results.ts';
@@ -63,6 +64,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, storiesOfExitedVoters],
   [1, storiesOfAnnouncements],
   [1, storiesOfBusyHosts],
+  [1, storiesOfLastingFaults],
   [7, storiesOfOrdinaryDays],
 ]);
 

@@ -1,0 +1,106 @@
+/** Stories of partial network faults that last until the story ends (rule 13.23). */
+
+import assert from 'node:assert/strict';
+import type { SimNode } from '../../../src/sim/index.ts';
+import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import type { Network } from '../../../src/sim/world/network.ts';
+import type { DeployedRun, DeployedStory } from './deployed-run.ts';
+import { requireGrants } from './lasting-fault.ts';
+
+/** A held lock delays the removal of its holder's vote, which would hide a lockout. */
+const base = { holdsNothing: true, isBrief: true, severity: 'minor' } as const;
+
+export const storiesOfLastingFaults: Record<string, DeployedStory> = {
+  'lasting-refused-link': {
+    ...base,
+    warm: 3,
+    async play(run) {
+      const [one, other] = await twoVoters(run);
+      const network = networkOf(run);
+      network.link(one.id, other.id).refuse();
+      network.link(other.id, one.id).refuse();
+      network.reset(one.id, other.id, [0, 0]);
+      await requireSameVoters(run, one);
+      await requireGrants(run);
+    },
+  },
+
+  // A spare member restores fault tolerance, because the voters then all reach each other.
+  'lasting-link-with-a-spare': {
+    ...base,
+    warm: [1, 1, 1, 1],
+    async play(run) {
+      const [one, other] = await twoVoters(run);
+      const spare = run.pick('member');
+      // Only the first voter proposes, so only its own broken link causes a change (rule 13.10).
+      const first = run.deployment.voters.reduce((min, it) =>
+        it.peer.id < min.peer.id ? it : min,
+      );
+      cut(run, first, first === one ? other : one);
+      await run.until(() => run.deployment.voters.includes(spare), 30);
+      await requireGrants(run);
+    },
+  },
+
+  'lasting-zones': {
+    ...base,
+    warm: [1, 2, 3, 1, 2, 3],
+    async play(run) {
+      const [one, other] = await twoVoters(run);
+      const near = ({ zone }: SimNode) => run.deployment.instances.filter((it) => it.zone === zone);
+      for (const left of near(one)) for (const right of near(other)) cut(run, left, right);
+      await run.pass(50);
+      await requireGrants(run);
+    },
+  },
+
+  'lasting-link-to-the-only-voter': {
+    ...base,
+    warm: 2,
+    async play(run) {
+      const voter = run.pick('voter');
+      cut(run, voter, run.add(3));
+      await run.pass(60);
+      await requireSameVoters(run, voter);
+      await requireGrants(run);
+    },
+  },
+
+  // No voter can help an instance that opens no connections, so the vote must come to rest.
+  'lasting-egress-rule': {
+    ...base,
+    warm: 2,
+    async play(run) {
+      const voter = run.pick('voter');
+      const healthy = [...run.deployment.instances];
+      const added = run.add(3);
+      for (const { id } of healthy) networkOf(run).link(added.id, id).refuse();
+      await run.pass(80);
+      await requireSameVoters(run, voter);
+    },
+  },
+};
+
+/** Waits until the choice of voters is final, and returns two of them. */
+async function twoVoters(run: DeployedRun): Promise<readonly [SimNode, SimNode]> {
+  await run.pass(40);
+  const [one, other] = run.sim.random.shuffled(run.deployment.voters);
+  assert(one && other, 'The mesh has only one voter');
+  return [one, other];
+}
+
+function cut({ sim }: DeployedRun, one: SimNode, other: SimNode): void {
+  sim.link(one.id, other.id).hold();
+  sim.link(other.id, one.id).hold();
+}
+
+function networkOf({ sim }: DeployedRun): Network {
+  return runStateOfSim.get(sim)?.world.network ?? assert.fail('The simulation has no network');
+}
+
+async function requireSameVoters(run: DeployedRun, { peer }: SimNode): Promise<void> {
+  const before = peer.status().epoch;
+  await run.pass(90);
+  const changes = peer.status().epoch - before;
+  run.check('churn', changes === 0, `The voters changed ${changes} times during a constant fault`);
+}
