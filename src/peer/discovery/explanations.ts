@@ -3,7 +3,8 @@
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
-import { describeMs } from '../api/words.ts';
+import { describeList, describeMs } from '../api/words.ts';
+import type { LinkStatus } from '../connections/remote.ts';
 import { isLoopback } from '../options/resolve-access.ts';
 import { describeSource, type Source } from '../options/resolve-discovery.ts';
 
@@ -17,6 +18,8 @@ export interface WaitContext {
   /** Listed addresses that refuse connections, or have not responded to their first query yet. */
   readonly unanswered: readonly string[];
   readonly hasQuorum: boolean;
+  /** This peer's links to the voters of the mesh that it is joining. */
+  readonly voterLinks?: readonly LinkStatus[];
   readonly pidAt?: (address: string) => number | undefined;
   readonly pods?: readonly Pod[];
 }
@@ -40,7 +43,8 @@ export function describeWait(wait: Wait, context: WaitContext): string {
     case 'joining':
       return (
         `Joining an existing mesh through peer ${wait.detail}: this peer has not reached the ` +
-        'voters yet. If this persists, check the network between this peer and the voters'
+        `voters yet${describeUnlinked(context)}. ` +
+        'If this persists, check the network between this peer and the voters'
       );
     case 'discovery-delay':
       return (
@@ -98,6 +102,15 @@ export function describeWait(wait: Wait, context: WaitContext): string {
     default:
       return unreachable(wait);
   }
+}
+
+function describeUnlinked({ voterLinks = [] }: WaitContext): string {
+  const unlinked = voterLinks.flatMap((link) => {
+    if (link.state === 'up') return [];
+    const where = link.address ? ` at ${link.address.replace(/^wss?:\/\//, '')}` : '';
+    return `${link.peer}${where} (${link.lastError ?? 'no response yet'})`;
+  });
+  return unlinked.length === 0 ? '' : `. It has no connection to ${describeList(unlinked)}`;
 }
 
 /**

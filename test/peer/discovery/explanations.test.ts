@@ -73,3 +73,20 @@ test('a new warning is emitted when the cause of the same wait changes', async (
     { message: expect.stringContaining('firewall') },
   ]);
 });
+
+test.each([
+  ['cut', /a1 at a:7400 \([^)]*refused.*b2 at b:7400 \([^)]*refused/i],
+  ['silence', /a1 at a:7400 \([^)]*\d+ ms.*b2 at b:7400 \([^)]*\d+ ms/],
+] as const)(
+  "a locked-out peer's errors name each unreachable voter and the fault (%s)",
+  async (fault, words) => {
+    const service = new Service();
+    await service.form('a', 'b', 'c');
+    service.world.network[fault]('d', 'a', 'b');
+    const d = await service.start('d');
+    const failure = d.acquire('x', { timeout: 12_000 }).catch(String);
+    expect(await service.world.run(failure, 12_100)).toMatch(words);
+    expect(await failure).not.toContain('c:7400');
+    expect(await service.world.run(d.tryAcquire('x').catch(String), 3_000)).toMatch(words);
+  },
+);
