@@ -61,7 +61,17 @@ const fixesWithDiscover: Partial<Record<LinkFindingKind, (linkCase: Case) => str
   'wrong-address': replacementFix,
 };
 
-function replacementFix({ report, targets }: Case): string {
+function replacementFix({ first, report, targets, witnesses }: Case): string {
+  const isLinked = reportingPeers(report).some(({ report: { links } }) => {
+    return links.some(({ peer, state }) => peer === first.target && state === 'up');
+  });
+  // The mesh defers to a voter that still reaches the target (rule 13.10).
+  if (isLinked) {
+    return (
+      `${targets} is still connected to part of the mesh, so it may keep its vote. ` +
+      `Check the network and the firewalls between ${witnesses} and ${targets}.`
+    );
+  }
   const within = `within about ${formatDuration(report.mesh.lease)}`;
   const check = 'If the affected process is still running, check its network connection.';
   return `If the mesh still has a quorum, it will replace ${targets} ${within}. ${check}`;

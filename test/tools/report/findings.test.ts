@@ -192,11 +192,20 @@ test.each([
 
 test('with discover, no suggested fix mentions fixed voters', () => {
   const down = { a: cutFromC('connection-refused'), c: { missing: 'unreachable' } } as const;
-  const faults = findingsOf(discovered(voters, { ...down, b: { clockOffsetMs: 9_000 } }));
+  const faults = findingsOf(
+    discovered(voters, { ...down, b: { ...down.a, clockOffsetMs: 9_000 } }),
+  );
   expect(faults.map(({ mend }) => mend)).toEqual([
     expect.stringContaining('will replace c within about 10 s'),
     'Use NTP to synchronize both clocks.',
   ]);
+});
+
+test('with discover, no replacement is promised for a voter that another peer reaches', () => {
+  const changes = { a: cutFromC('timeout'), c: { missing: 'unreachable' } } as const;
+  const [fault] = findingsOf(discovered(voters, changes));
+  expect(fault?.mend).toContain('between a and c');
+  expect(fault?.mend).not.toContain('will replace');
 });
 
 test('a reason from another peer cannot control the terminal', () => {
