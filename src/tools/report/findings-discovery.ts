@@ -145,7 +145,11 @@ function findUnlisted(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
   const mayBeTruncated = ({ list, source }: DiscoveringPeer): boolean =>
     kindOfSource(source) !== 'kubernetes' && truncatedListLengths.includes(list.length);
   if (voter === undefined || voters.some(mayBeTruncated)) return [];
-  const listed = new Set(voters.flatMap(({ list }) => list));
+  // If a function lists only the other instances, only the members' lists contain a single voter.
+  const listsOthers = ({ address, list, source }: DiscoveringPeer): boolean =>
+    kindOfSource(source) === 'function' && !list.includes(address ?? '');
+  const readers = discoveringPeers.every(listsOthers) ? discoveringPeers : voters;
+  const listed = new Set(readers.flatMap(({ list }) => list));
   const unlisted = discoveringPeers.filter(({ address, isQuorate, report }) => {
     const isOld = report.at - report.startedAt > unlistedMsMax;
     return isQuorate && isOld && address !== null && !listed.has(address);
