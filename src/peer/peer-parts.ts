@@ -1,6 +1,7 @@
 /** Exposes the internals of a peer, or of a `recordPeer` wrapper, to observers and metrics. */
 
 import type { Peer } from './api/peer.ts';
+import type { DiscoveryDriver } from './discovery/discovery-driver.ts';
 import type { PeerContext } from './driver/peer-context.ts';
 import type { Proposals } from './driver/proposals.ts';
 import type { Elections } from './elections/elections.ts';
@@ -12,6 +13,7 @@ export interface PeerParts extends PeerContext {
   readonly peer: Peer;
   readonly proposals: Proposals;
   readonly changes: ChangeWatch;
+  readonly discovery: Pick<DiscoveryDriver, 'lockouts' | 'notes' | 'status'> | null;
   readonly calls: Calls;
   readonly schedules: Schedules;
   readonly workers: Elections['workers'];

@@ -34,6 +34,7 @@ export function ownReport(parts: PeerParts): PeerReport {
       .filter((link) => isWorthReporting(link, parts))
       .map((link) => describeLink(link, parts)),
     probes: null,
+    ...(parts.discovery && { lockouts: parts.discovery.lockouts.list(runtime.monotonic()) }),
     refusals: journal.refusals.map(({ at, cause: { code, ...facts }, peer, remote, byUs }) => {
       const { detail: reason, option = null } = facts;
       return { at, code, peer, address: remote, byUs, reason, facts, option };

@@ -20,8 +20,9 @@ import { listPermits, listSemaphores } from './own-permits.ts';
 import { ownReport } from './own-report.ts';
 import { digestSchedules, listSchedules } from './own-schedules.ts';
 import { ownQuestion, Pacer } from './pacer.ts';
-import { probeVoters } from './probes.ts';
+import { probeMembers, probeVoters } from './probes.ts';
 import type { MeshQuestion, Question } from './questions.ts';
+import type { MeshReport, ProbeReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { steal, stealTimeOf } from './steal.ts';
 import { listQueues } from './voter-queues.ts';
@@ -64,6 +65,8 @@ export class Service implements ObserverService {
   /** Channel for each link. It is discarded with its link, and its pending queries time out. */
   readonly #links = new WeakMap<Connection, Channel>();
   readonly #running = new Map<string, Promise<unknown>>();
+  /** The member probes in progress, which concurrent reports share. */
+  #memberProbes: Promise<readonly ProbeReport[]> | null = null;
 
   constructor(parts: PeerParts) {
     this.#parts = parts;
@@ -210,9 +213,19 @@ export class Service implements ObserverService {
       );
       if (answer !== null) return answer.value;
     }
-    if (question.type === 'mesh') return reportMesh(this.asker(waitMs), question.probe);
+    if (question.type === 'mesh') return this.#reportMesh(waitMs, question.probe);
     const list = question.type === 'jobs' ? reportJobs : reportLocks;
     return list(this.asker(waitMs), question.selection);
+  }
+
+  async #reportMesh(waitMs: number, probe: boolean): Promise<MeshReport> {
+    const reporting = reportMesh(this.asker(waitMs), probe);
+    if (!probe) return reporting;
+    this.#memberProbes ??= probeMembers(this.#parts, waitMs).finally(() => {
+      this.#memberProbes = null;
+    });
+    const [report, memberProbes] = await Promise.all([reporting, this.#memberProbes]);
+    return memberProbes.length === 0 ? report : { ...report, memberProbes };
   }
 
   /**

@@ -12,9 +12,8 @@ import type { MeshReport, PeerEntry, PeerReport } from '../observer/report.ts';
  * get the `code` of each finding, and `--help` to see what the symbols mean. Most findings clear
  * within about 10 s of the fix, once the peers have reconnected.
  *
- * `doctor` can miss a member that cannot reach any voter. It finds such a member only if you pass
- * `--discover` and the member is in the discovery results. If you suspect that a member is cut off,
- * check its log as well.
+ * `doctor` can miss a member that cannot reach any voter. It finds such a member only if discovery
+ * lists it. If you suspect that a member is cut off, pass `--discover`, and check its log.
  *
  * A peer running 0.1.0 (`7da2199`) cannot send a report and is marked with `?`. Connections between
  * peers running 0.1.0 (`7da2199` or `40e1636`) are not checked for encryption.
@@ -166,6 +165,15 @@ export const findingKinds = [
    */
   'unreachable',
   /**
+   * An instance that discovery lists has had no quorum for two lease periods (at least 5 s), while
+   * other peers are granting locks. Repair the network between that instance and the voters. Its
+   * errors and its `no-quorum` warning name the addresses that it cannot reach.
+   *
+   * Without `--discover`, `doctor` can miss the instance unless it is in contact with a peer that
+   * runs 0.7.0 or later. This finding never appears in single-host mode.
+   */
+  'locked-out',
+  /**
    * A blocked event loop delayed one of the peer's timers by half the lease period or more. Move
    * CPU-intensive work to a worker thread, or increase `lease`. The finding clears after 15 min. It
    * can clear sooner if the peer restarts, or if newer pauses push this one out of the peer's
@@ -180,7 +188,8 @@ export const findingKinds = [
   'clock',
   /**
    * Two peers are connected, but one of them cannot open a new connection to the other. Open the
-   * port in the firewall, and check the `listen` option.
+   * port in the firewall, and check the `listen` option. With discovery, this finding also appears
+   * if a member's closed port leaves three or more instances with a single voter.
    */
   'one-way',
   /**

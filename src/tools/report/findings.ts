@@ -24,6 +24,7 @@ import {
   usesDiscovery,
   withProcesses,
 } from './findings-model.ts';
+import { findClosedPorts, findLockouts } from './findings-reach.ts';
 import { rolloutFindingsOf } from './findings-rollout.ts';
 import { formatCount, formatDuration } from './text.ts';
 
@@ -56,6 +57,8 @@ export function findingsOf(report: MeshReport, listing: Listing = noListing): re
     ...findUnresponsiveAddresses(report, listing),
     ...peers.flatMap((peer) => findIsolation(peer, report)).slice(0, 1),
     ...linkFindingsOf(report),
+    ...findLockouts(report, listing),
+    ...findClosedPorts(report),
     ...rolloutFindingsOf(report),
     ...report.peers.flatMap(({ id }) => findUnresponsivePeer(id, report)),
     ...peers.flatMap(findFailedWrite),

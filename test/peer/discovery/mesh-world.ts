@@ -26,6 +26,8 @@ export class Service {
   readonly listed: Set<string> = new Set();
   /** Overrides the addresses that a machine finds on its network interfaces. */
   readonly interfaces: Map<string, readonly string[]> = new Map();
+  /** Overrides the machines that discovery lists to one machine. */
+  readonly lists: Map<string, readonly string[]> = new Map();
   readonly warnings: PeerWarning[] = [];
   readonly #options: PeerOptions;
   /** The ID of the peer that runs on each machine. */
@@ -42,7 +44,9 @@ export class Service {
     const all = { ...options, logger: false, ...this.#options, ...more };
     const id = peerId(`${machine}${++this.#starts}`);
     const discovery = {
-      list: async () => ({ list: [...this.listed].map((name) => `${name}:7400`) }),
+      list: async () => ({
+        list: [...(this.lists.get(machine) ?? this.listed)].map((name) => `${name}:7400`),
+      }),
       addressesOf: () => this.interfaces.get(machine) ?? [`${machine}:7400`],
     };
     this.listed.add(machine);
