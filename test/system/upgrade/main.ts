@@ -20,7 +20,7 @@ import { requireProgressBeside } from '../processes/discovery/lasting-faults.ts'
 import { newKinds } from '../processes/kinds.ts';
 import { Mesh } from '../processes/mesh.ts';
 import { requireFoundings } from './bootstraps.ts';
-import { requireDoctor } from './doctor.ts';
+import { requireClosedPort, requireDoctor } from './doctor.ts';
 import { requireStalledBootstraps } from './exited-voters.ts';
 import { requireFleets } from './fleets.ts';
 import { requireJobs } from './jobs.ts';
@@ -95,6 +95,7 @@ function addCases(release: Release): void {
     if (release.commit === 'ff235ef4') add('saved runs work alongside its peers', requireSavedRuns);
     if (release.canSaveRuns) add('saved runs are read by either version', requireSharedRuns);
     add('peers of either version count as listed', requireListing);
+    add('doctor of either version runs beside a closed port', requireClosedPort);
     add('kills of either version in single-host mode', requireKills);
     add('foundings of either version in single-host mode', requireFoundings);
     add('stalled bootstraps of either version on a single host', requireStalledBootstraps);
