@@ -134,27 +134,32 @@ function findWait(code: ListFault, discoveringPeers: readonly DiscoveringPeer[])
 }
 
 /**
- * Reports running peers that discovery does not list. A peer that was listed once does not warn
+ * Returns running peers that discovery does not list. A peer that was listed once does not warn
  * about this, because a result may be truncated. Only voters have an up-to-date list.
  */
-function findUnlisted(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+export function unlistedPeers(discoveringPeers: readonly DiscoveringPeer[]): DiscoveringPeer[] {
   const voters = discoveringPeers.filter(
     ({ isQuorate, isVoter, waiting }) => isQuorate && isVoter && !waiting,
   );
-  const [voter] = voters;
   const mayBeTruncated = ({ list, source }: DiscoveringPeer): boolean =>
     kindOfSource(source) !== 'kubernetes' && truncatedListLengths.includes(list.length);
-  if (voter === undefined || voters.some(mayBeTruncated)) return [];
+  if (voters.length === 0 || voters.some(mayBeTruncated)) return [];
   // If a function lists only the other instances, only the members' lists contain a single voter.
   const listsOthers = ({ address, list, source }: DiscoveringPeer): boolean =>
     kindOfSource(source) === 'function' && !list.includes(address ?? '');
   const readers = discoveringPeers.every(listsOthers) ? discoveringPeers : voters;
   const listed = new Set(readers.flatMap(({ list }) => list));
-  const unlisted = discoveringPeers.filter(({ address, isQuorate, report }) => {
+  return discoveringPeers.filter(({ address, isQuorate, report }) => {
     const isOld = report.at - report.startedAt > unlistedMsMax;
     return isQuorate && isOld && address !== null && !listed.has(address);
   });
-  if (unlisted.length === 0) return [];
+}
+
+/** Reports only voters, because an unlisted member may be a batch program. */
+function findUnlisted(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
+  const unlisted = unlistedPeers(discoveringPeers).filter(({ isVoter }) => isVoter);
+  const [voter] = unlisted;
+  if (voter === undefined) return [];
   const what = `${voter.source} does not list ${formatPeers(unlisted.map(({ id }) => id))}.`;
   const why = 'If a voter is not listed by discovery, a network partition can cause split brain.';
   const fix = `${listingFixes[kindOfSource(voter.source)]}.`;

@@ -82,8 +82,8 @@ export const findingKinds = [
    */
   'no-list',
   /**
-   * A running peer is missing from the discovery results. `doctor` reports this once the peer has
-   * been running for 2 min, or earlier if that peer is the one that would bootstrap the mesh. The
+   * A voter that has been running for 2 min, or the peer that would bootstrap the mesh, is missing
+   * from the discovery results. An unlisted member, such as a batch program, gets a note (`?`). The
    * finding also appears if discovery returns different results to different instances. See
    * docs/api/warnings.md#not-listed.
    */

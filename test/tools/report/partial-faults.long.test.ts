@@ -238,3 +238,15 @@ test('a single voter counts as listed if each function lists only the other inst
   await service.world.advance(125_000);
   expect(await service.finds(a)).toEqual([]);
 });
+
+test('a long-running batch program gets only a note', async () => {
+  const service = new ObservedService();
+  const [a] = await service.form('a');
+  await service.startBatch('b');
+  await service.world.advance(125_000);
+  const report = await service.report(a);
+  const view = { ...observePeer(a), report: async () => report };
+  const { exitCode, lines } = await service.world.run(doctor(view), 1_000);
+  expect(exitCode).toBe(0);
+  expect(lines).toContainEqual(expect.stringMatching(/^\? Discovery does not list b2/));
+});
