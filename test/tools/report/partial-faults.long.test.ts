@@ -231,7 +231,7 @@ test('a rolling restart causes no finding', async () => {
   }
 });
 
-test('a single voter counts as listed if each function lists only the other instances', async () => {
+test('a single voter counts as listed if each function lists only the other peers', async () => {
   const service = new ObservedService({ discover: () => [], listen: { port: 7400 } });
   service.lists.set('a', ['b']).set('b', ['a']);
   const [a] = await service.form('a', 'b');
