@@ -3,8 +3,8 @@
  * may have no link at all, but it keeps exchanging discovery reports with a peer that it reaches.
  */
 
-import { freshMs } from '../../protocol/discovery/contacts.ts';
-import type { Report } from '../../protocol/discovery/report.ts';
+import { freshMs } from './contacts.ts';
+import type { Report } from './report.ts';
 
 /** A peer that has no quorum, although the reporting peer has one. */
 export interface LockoutReport {
