@@ -1,8 +1,9 @@
 /**
- * Tracks the peers that have no quorum while this peer has one, for `lockmesh doctor`. Such a peer
- * may have no link at all, but it keeps exchanging discovery reports with a peer that it reaches.
+ * Tracks the peers that have no quorum while this peer has one, for `lockmesh doctor` and rule
+ * 13.23. Such a peer may have no link at all, but it keeps exchanging discovery reports.
  */
 
+import type { PeerId } from '../model/ids.ts';
 import { freshMs } from './contacts.ts';
 import type { Report } from './report.ts';
 
@@ -24,7 +25,7 @@ interface Lockout {
 const lockoutsMax = 64;
 
 export class Lockouts {
-  readonly #byPeer = new Map<string, Lockout>();
+  readonly #byPeer = new Map<PeerId, Lockout>();
 
   /** Records a discovery report that arrived while this peer had a quorum. */
   hear({ address, hasQuorum, id, isLeaving, lastQuorum }: Report, now: number): void {
@@ -37,7 +38,7 @@ export class Lockouts {
     this.#byPeer.set(id, { address, sinceMs, heardAtMs: now });
   }
 
-  list(now: number): LockoutReport[] {
+  list(now: number): (LockoutReport & { readonly peer: PeerId })[] {
     this.#forgetOld(now);
     return [...this.#byPeer].map(([peer, { address, heardAtMs, sinceMs }]) => {
       return { peer, address, ms: Math.floor(heardAtMs - sinceMs) };

@@ -7,8 +7,9 @@
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import type { Voter } from './choice.ts';
-import { type Contact, type Contacts, freshMs, isHeard } from './contacts.ts';
-import type { DiscoveryInput, DiscoveryOptions } from './own-state.ts';
+import { type Contact, type Contacts, isHeard } from './contacts.ts';
+import { Lockouts } from './lockouts.ts';
+import type { DiscoveryOptions } from './own-state.ts';
 import {
   byPlaceInLine,
   type Note,
@@ -91,32 +92,20 @@ function isReplaceable(voter: PeerId, { failed, linked, state }: LinkView): bool
   return candidates.length > 0 && !candidates.some((it) => it.missedVoters?.includes(voter));
 }
 
-/** Tracks the peers that have found this mesh, but cannot reach its voters. */
-export class Lockouts {
-  /** The peers that keep reporting `joining`. */
-  readonly #joining = new Map<PeerId, { readonly since: number; readonly heardAt: number }>();
+/** Reports the links that are missing, and looks for a single voter that all peers reach. */
+export class Reachability {
+  readonly lockouts: Lockouts = new Lockouts();
   /** For each locked-out peer, the peers that have had the only vote during its lockout. */
   readonly #tried = new Map<PeerId, { readonly voters: Set<PeerId>; readonly seenAt: number }>();
   /** The peers that are locked out according to this peer or a linked one. */
   #lockedOut: readonly PeerId[] = [];
 
-  /** Reads the discovery report in an input, if it has one. */
-  hear(input: DiscoveryInput, now: number): void {
-    const source = input.type === 'result' ? input.result : input;
-    if (!('report' in source) || source.report.wait?.code !== 'joining') return;
-    const { id } = source.report;
-    this.#joining.set(id, { since: this.#joining.get(id)?.since ?? now, heardAt: now });
-  }
-
   /** Updates the lockouts, and returns the fields to add to this peer's notes. */
   review(view: LinkView): ReachabilityNote {
     const { linked, now, self } = view;
     const { leaseMs, voters } = view.state.configuration;
-    let lockedOut: PeerId | undefined;
-    for (const [id, { heardAt, since }] of this.#joining) {
-      if (now - heardAt > freshMs) this.#joining.delete(id);
-      else if (voters.length === 1 && heardAt - since >= leaseMs) lockedOut ??= id;
-    }
+    const lockouts = voters.length === 1 ? this.lockouts.list(now) : [];
+    const lockedOut = lockouts.find(({ ms }) => ms >= leaseMs)?.peer;
     this.#lockedOut = [{ lockedOut }, ...notesOf(linked)].flatMap((it) => it.lockedOut ?? []);
     this.#rememberVoter(view);
     const isMember = isEpochOld(view) && !voters.includes(self);
@@ -128,7 +117,7 @@ export class Lockouts {
    * Returns whether a locked-out peer might get locks if this member had the only vote. Each member
    * gets one try, because that peer may be unable to reach any of them.
    */
-  mayEndWith(member: Note, view: LinkView): boolean {
+  mayEndLockout(member: Note, view: LinkView): boolean {
     if (view.state.configuration.voters.length > 1 || member.isCommand) return false;
     const isUntried = (id: PeerId): boolean => !this.#tried.get(id)?.voters.has(member.id);
     return isEpochOld(view) && this.#lockedOut.some(isUntried);

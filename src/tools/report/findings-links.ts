@@ -65,7 +65,7 @@ function replacementFix({ first, report, targets, witnesses }: Case): string {
   const isLinked = reportingPeers(report).some(({ report: { links } }) => {
     return links.some(({ peer, state }) => peer === first.target && state === 'up');
   });
-  // The mesh defers to a voter that still reaches the target (rule 13.10).
+  // The mesh defers to a voter that still reaches the target (rule 13.23).
   if (isLinked) {
     return (
       `${targets} is still connected to part of the mesh, so it may keep its vote. ` +

@@ -5,7 +5,7 @@ import { Contacts } from '../../../src/protocol/discovery/contacts.ts';
 import { network, singleHost } from '../../../src/protocol/discovery/platform.ts';
 import {
   classifyVoter,
-  Lockouts,
+  Reachability,
   reportLine,
 } from '../../../src/protocol/discovery/reachability.ts';
 
@@ -49,24 +49,24 @@ describe('an unlinked voter', () => {
 });
 
 describe('a lockout', () => {
-  const joining = { type: 'asked', report: { id: 'y', wait: { code: 'joining' } } };
+  const joining = { id: 'y', address: 'y', hasQuorum: false };
 
   test('is reported after a lease of joining, and until the reports stop', () => {
-    const lockouts = new Lockouts();
+    const reachability = new Reachability();
     const reportedAt = [];
     for (let second = 0; second < 20; second += 1) {
-      if (second <= 11) lockouts.hear(joining, second * 1_000);
-      if (lockouts.review(viewOf('x', {}, second * 1_000)).lockedOut) reportedAt.push(second);
+      if (second <= 11) reachability.lockouts.hear(joining, second * 1_000);
+      if (reachability.review(viewOf('x', {}, second * 1_000)).lockedOut) reportedAt.push(second);
     }
     expect(reportedAt).toEqual([10, 11, 12, 13, 14]);
   });
 
   test('moves the vote back to a member only when it is a new lockout', () => {
-    const lockouts = new Lockouts();
+    const reachability = new Reachability();
     const mayMove = (voter, lockedOut, leases) => {
       const view = viewOf(voter, { z: { lockedOut } }, leases * leaseMs);
-      lockouts.review(view);
-      return lockouts.mayEndWith({ id: 'z' }, view);
+      reachability.review(view);
+      return reachability.mayEndLockout({ id: 'z' }, view);
     };
     expect(mayMove('x', 'y', 0.9)).toBe(false);
     expect(mayMove('x', 'y', 1)).toBe(true);
