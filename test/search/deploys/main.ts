@@ -38,8 +38,9 @@ const selected = select([...setups, ...lastingFaults], flags);
 const runReleased = startWorker(await compileRelease(release));
 const runCurrent = startWorker(projectRoot());
 
-console.log(`For a deploy, each cell has the runs that lost locks, the longest time without a grant, the mean
-time that three or more instances had one voter, and the runs with each type of warning.
+console.log(`For a deploy, each cell has the runs that lost locks, the longest time without a
+grant, the mean time that three or more instances had one voter, and the runs with each type of
+warning.
 
 For a lasting fault, it has the runs that locked out a host that fixed voters serve, the number of
 such hosts, the runs in which no host got locks, and the runs with split brain.
