@@ -1,7 +1,7 @@
 /**
  * Handles partial network faults with one principle: a peer that cannot reach another defers to one
  * that can (rule 13.23). It applies to removing a voter, to who keeps the only vote, and to who
- * bootstraps. It only chooses among actions that the other rules make safe.
+ * bootstraps. It relaxes no safety condition.
  */
 
 import type { MeshState } from '../model/configuration.ts';
@@ -148,9 +148,9 @@ export function reportLine(
   // A blocked peer lets younger peers try, because they may reach the blocking address.
   const isBlocked = wait?.code === 'silent-address' && wait.forMs >= leaseMs;
   const yields = role === 'bootstrapping' && isBlocked && contacts.list.length <= yieldingListMax;
-  const line = contacts.all.flatMap((it) =>
-    it.report?.leads && isHeard(it, now) ? it.report : [],
-  );
+  const heard = contacts.all.flatMap((it) => (it.report && isHeard(it, now) ? it.report : []));
+  // A peer that too many addresses refuse opens no mesh, so no other may wait for it (rule 13.8).
+  const line = heard.filter((report) => report.leads && report.wait?.code !== 'refusing-addresses');
   const firstInLine = line.length > 1 && line.sort(byPlaceInLine)[0]?.address;
   return { leads: isInLine && !yields, ...(firstInLine && { firstInLine }) };
 }
