@@ -33,11 +33,14 @@ export async function requireProgressUnderFault(run: DeployedRun): Promise<void>
 }
 
 /** Fails the run unless every instance gets a free lock within a lease. */
-export async function requireGrants(run: DeployedRun): Promise<void> {
+export async function requireGrants(
+  run: DeployedRun,
+  instances: readonly SimNode[] = run.deployment.instances,
+): Promise<void> {
   const timeout = run.platformEffects.leaseMs;
   const request = ({ id, peer }: SimNode): Promise<void> =>
     peer
       .withLock(`lasting ${id}`, () => {}, { timeout })
       .catch((error) => run.check('liveness', false, `A broken link locks out ${id}: ${error}`));
-  await Promise.all(run.deployment.instances.map(request));
+  await Promise.all(instances.map(request));
 }

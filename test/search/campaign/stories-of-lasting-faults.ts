@@ -77,6 +77,7 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
       for (const { id } of healthy) networkOf(run).link(added.id, id).refuse();
       await run.pass(80);
       await requireSameVoters(run, voter);
+      await requireGrants(run, healthy);
     },
   },
 };

@@ -39,8 +39,9 @@ export async function simulateFault(
       ? { nodes: ids.map((id, at) => ({ id, votes: at < 3 })) }
       : { nodes: fault.hosts, discovery: { source } };
   const outcome = { lockedOut: [], isOutage: false, hasSplitBrain: false };
-  // A refusing firewall breaks the discovery assumption. The campaign checks the guarantees.
-  const options = { ...mesh, seeds: [seed], checks: false, shrink: false, timeout: 4_000_000 };
+  // A refusing firewall breaks the discovery assumption.
+  const checks = !fault.parts.some((part) => part.includes('!'));
+  const options = { ...mesh, seeds: [seed], checks, shrink: false, timeout: 4_000_000 };
   simulator.listsOnlyOthers = false;
   await simulator.runSim(options, (sim) => {
     return new LastingRun(sim, fault, trial, outcome).play(simulator);

@@ -74,7 +74,8 @@ function runBoth<Result>(row: Row): Promise<[Result, Result]> {
 /** Returns the last cell of a row, and sets the exit code if the row fails. */
 function resultOf(row: Row, worse: readonly string[]): string {
   if (worse.length === 0) return 'ok';
-  const isAccepted = row.mayBeWorseThan?.includes(release.commit);
+  const isSevere = worse.includes('outages') || worse.includes('split brains');
+  const isAccepted = row.mayBeWorseThan?.includes(release.commit) && !isSevere;
   if (!isAccepted) process.exitCode = 1;
   return `${isAccepted ? 'accepted' : 'WORSE'}: ${worse.join(', ')}`;
 }

@@ -1,5 +1,6 @@
 /** Runs rows of the deploy table with one version. Each simulator needs its own thread. */
 
+import assert from 'node:assert/strict';
 import { parentPort, workerData } from 'node:worker_threads';
 import { type Outcome, simulateDeploy } from './deploy.ts';
 import { type LastingFault, placements } from './lasting-faults.ts';
@@ -26,6 +27,8 @@ async function runDeploy(setup: Setup): Promise<Summary> {
 /** Six runs cover all placements, and twelve cover each with both discovery sources. */
 async function runFault(fault: LastingFault): Promise<FaultOutcome[]> {
   const fixed = await simulateFault(simulator, fault, { source: 'fixed', seed: 1, excused: [] });
+  // A broken reference would excuse every host.
+  if (fault.isGuaranteed) assert.deepEqual(fixed.lockedOut, []);
   const outcomes: FaultOutcome[] = [];
   const runs = seeds ?? (fault.isGuaranteed ? placements.length : 3);
   for (let run = 0; run < runs; run += 1) {
