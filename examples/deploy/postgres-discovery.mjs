@@ -23,6 +23,8 @@
 // only margin for a paused process. `lock.deadline` does not reflect the exit. Switching from a
 // different `discover` value, `service` or `mesh` requires a full shutdown.
 //
+// If your role cannot read pg_locks and pg_stat_activity, give it a CONNECTION LIMIT.
+//
 // A read-only database stops the whole service after `ttl`, because every instance exits.
 //
 // Any process that exits without `leave()` blocks a cold start for up to `ttl` if its address
