@@ -148,7 +148,7 @@ export function reportLine(
   // A blocked peer lets younger peers try, because they may reach the blocking address.
   const isBlocked = wait?.code === 'silent-address' && wait.forMs >= leaseMs;
   const yields = role === 'bootstrapping' && isBlocked && contacts.list.length <= yieldingListMax;
-  const heard = contacts.all.flatMap((it) => (it.report && isHeard(it, now) ? it.report : []));
+  const heard = freshReports(contacts.all, now);
   // A peer that too many addresses refuse opens no mesh, so no other may wait for it (rule 13.8).
   const line = heard.filter((report) => report.leads && report.wait?.code !== 'refusing-addresses');
   const firstInLine = line.length > 1 && line.sort(byPlaceInLine)[0]?.address;
@@ -156,12 +156,21 @@ export function reportLine(
 }
 
 /**
- * Returns whether a third peer hears a rival at an address that refuses this peer. A firewall then
- * separates the two. Each would take the refusal for an exit, and both would open a mesh.
+ * Returns whether the other peers' reports suggest that a peer runs at a refusing address, behind a
+ * firewall. If this peer took that refusal for an exit, it could open a second mesh.
  */
 export function hasHiddenRival(contacts: readonly Contact[], now: number): boolean {
-  const named = new Set(contacts.map((it) => isHeard(it, now) && it.report?.firstInLine));
-  return contacts.some(({ address, result }) => result?.kind === 'refuses' && named.has(address));
+  const reports = freshReports(contacts, now);
+  const named = reports.map(({ firstInLine }) => firstInLine);
+  // A blocked peer yields only to one that reaches every address.
+  const hasYielded = reports.some(({ leads, wait }) => !leads && wait?.code === 'silent-address');
+  return contacts.some(({ address, result }) => {
+    return result?.kind === 'refuses' && (hasYielded || named.includes(address));
+  });
+}
+
+function freshReports(contacts: readonly Contact[], now: number): readonly Report[] {
+  return contacts.flatMap((it) => (it.report && isHeard(it, now) ? it.report : []));
 }
 
 /** Returns whether every peer has had a lease to link to the voters. */
