@@ -94,9 +94,15 @@ function describeChain(
   // A CA certificate that had already expired is a leftover, such as an old cross-signature.
   const cas = [...chain, ...readCaCertificates(ca)].filter((it) => expiryOf(it) > issuedAt);
   const first = firstToExpire(leaf, cas);
+  const own = { option, issuedAt, expiresAt: expiryOf(leaf), ca: null };
+  if (first === leaf) return [own];
   // A certificate with an empty subject has no `subject` at run time.
-  const name = first === leaf ? null : (first.subject ?? '').replaceAll('\n', ', ');
-  return [{ option, issuedAt, expiresAt: expiryOf(first), ca: name }];
+  const name = (first.subject ?? '').replaceAll('\n', ', ');
+  // The CA's own lifetime sets its notice, so that renewing the leaf does not hide its expiry.
+  return [
+    own,
+    { option, issuedAt: parseDate(first.validFrom), expiresAt: expiryOf(first), ca: name },
+  ];
 }
 
 /** Follows the chain that lasts longest, because a bundle can contain an old and a renewed CA. */

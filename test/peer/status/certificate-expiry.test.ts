@@ -118,10 +118,12 @@ describe('a CA certificate', () => {
   const twin = issueCertificate({ name: 'root', ...days(-1, 900) });
   const stale = issueCertificate({ ...root, ...days(-900, -200) });
   const { tls } = issueCertificate({ issuer: root, ...days(-100, 200) });
+  const justIssued = issueCertificate({ issuer: root, ...days(-1, 89) }).tls;
   const shortLived = issueCertificate({ issuer: root, ...days(0, 1) }).tls;
 
   test.each([
     ['is in tls.ca', { ...tls, ca: root.tls.cert }],
+    ['has just issued a new certificate', { ...justIssued, ca: root.tls.cert }],
     ['is in the chain', { ...tls, cert: Buffer.from(tls.cert + root.tls.cert) }],
     ['has a successor with a different key', { ...tls, ca: [twin.tls.cert, root.tls.cert] }],
   ])('that expires first is named if it %s', async (_, tls) => {
