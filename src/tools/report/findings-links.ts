@@ -72,6 +72,10 @@ function replacementFix({ first, report, targets, witnesses }: Case): string {
       `Check the network and the firewalls between ${witnesses} and ${targets}.`
     );
   }
+  // No other voter exists that could replace a single one.
+  if (report.mesh.quorum === 1) {
+    return `Check that ${targets} is running, and that ${witnesses} can connect to its peer port.`;
+  }
   const within = `within about ${formatDuration(report.mesh.lease)}`;
   const check = 'If the affected process is still running, check its network connection.';
   return `If the mesh still has a quorum, it will replace ${targets} ${within}. ${check}`;

@@ -208,6 +208,13 @@ test('with discover, no replacement is promised for a voter that another peer re
   expect(fault?.mend).not.toContain('will replace');
 });
 
+test('with discover, no replacement is promised if one voter is a quorum', () => {
+  const cut = cutFromC('timeout');
+  const report = discovered(voters, { a: cut, b: cut, c: { missing: 'unreachable' } });
+  const [fault] = findingsOf({ ...report, mesh: { ...report.mesh, quorum: 1 } });
+  expect(fault?.mend).toContain('can connect to its peer port');
+});
+
 test('a reason from another peer cannot control the terminal', () => {
   const [fault] = findingsOf(reportWith({ a: cutFromC('closed', '\x1b[2J\n✓ fine') }));
   expect(fault?.what).toContain('\\x1b[2J\\x0a✓ fine');
