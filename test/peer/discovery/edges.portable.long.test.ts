@@ -45,7 +45,7 @@ describe('a voter change', () => {
     await world.run(c.acquire('y'), foundingMs + 2 * lease);
   });
 
-  test('is not repeated immediately if two of three peers cannot reach each other', async () => {
+  test('does not happen if only two of three peers cannot reach each other', async () => {
     const service = new Service();
     const { world } = service;
     // The oldest peer has the greatest id, so it proposes only as the only voter.
@@ -54,9 +54,8 @@ describe('a voter change', () => {
     // A loop of changes takes no virtual time, so it would hang the test without this crash.
     c.on('configuration', ({ epoch }) => epoch === first + 6 && service.crash('a'));
     world.network.cut('a', 'b');
-    await world.advance(lease / 2);
-    // The mesh goes to one voter and back, and then waits a lease for the missing link.
-    expect(c.status().epoch).toBe(first + 2);
+    await world.advance(3 * lease);
+    expect(c.status().epoch).toBe(first);
   });
 });
 

@@ -46,6 +46,12 @@ describe('an unlinked voter', () => {
     const link = { peer: 'y', heardAtMs: 0, cause: { code } };
     expect(classifyVoter(link, true, viewOf('xyz', notes, leases * leaseMs))).toBe(expected);
   });
+
+  test('that was never linked gets a full lease, even if it refuses', () => {
+    const link = { peer: 'y', heardAtMs: -Infinity, cause: { code: 'connection-refused' } };
+    const classifyAt = (now) => classifyVoter(link, false, viewOf('xyz', { z: {} }, now));
+    expect([leaseMs - 1, leaseMs].map(classifyAt)).toEqual(['down', 'gone']);
+  });
 });
 
 describe('a lockout', () => {
