@@ -51,7 +51,7 @@ const goneCodes: readonly string[] = ['wrong-peer', 'mesh'];
 /** With more addresses, it would cost too much if every blocked peer queried them all. */
 const yieldingListMax = 9;
 
-/** A new voter needs a lease to notice a lockout, so an older one must be remembered for longer. */
+/** How long to remember a lockout. It must exceed the lease that a new voter needs to see it. */
 const lockoutMemoryLeases = 6;
 
 /**
@@ -157,7 +157,7 @@ export function reportLine(
 
 /**
  * Returns whether the other peers' reports suggest that a peer runs at a refusing address, behind a
- * firewall. If this peer took that refusal for an exit, it could open a second mesh.
+ * firewall. If this peer took that refusal for an exit, it could cause split brain.
  */
 export function hasHiddenRival(contacts: readonly Contact[], now: number): boolean {
   const reports = freshReports(contacts, now);
