@@ -45,7 +45,7 @@ import type { Precedence } from './model/precedence.ts';
 import { type Slots, VoterSet } from './model/voter-set.ts';
 import type { RecordTable } from './records/record-table.ts';
 import { Records, type RecordsSnapshot } from './records/records.ts';
-import { holdersAhead } from './voter/answers.ts';
+import { queueAhead } from './voter/queue-ahead.ts';
 import { Recovery, type RecoverySnapshot } from './voter/recovery.ts';
 import type { Sender } from './voter/sessions.ts';
 import { Voter, type VoterSnapshot } from './voter/voter.ts';
@@ -160,9 +160,9 @@ export class Node {
         this.#outputs.push(output);
       },
       stateOf: (voter) => this.#roles.stateOf(voter),
-      holdersAhead: (round) => {
+      queueAhead: (round) => {
         const entry = this.#voter.sessions.entryOf(this.#self, round);
-        return entry === undefined ? [] : holdersAhead(entry, this.#at.now);
+        return entry === undefined ? { ahead: 0, holders: [] } : queueAhead(entry, this.#at.now);
       },
     };
     this.#links = new LinkTable(context, (link) => {

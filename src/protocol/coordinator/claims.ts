@@ -32,6 +32,7 @@ import {
 import { Deadlocks } from './deadlocks.ts';
 import type { Leaders } from './leaders.ts';
 import type { NodeContext } from './node-context.ts';
+import { Refreshes } from './refreshes.ts';
 import { grantedToken, hasOthersAhead, isAnswered, type Round } from './round.ts';
 import type { Rounds } from './rounds.ts';
 import { StalledClaims } from './stalled-claims.ts';
@@ -52,6 +53,7 @@ const noClaims: readonly ClaimId[] = [];
 
 export class Claims {
   readonly deadlocks: Deadlocks;
+  readonly refreshes: Refreshes;
   readonly stalled: StalledClaims = new StalledClaims();
   readonly #context: NodeContext;
   readonly #rounds: Rounds;
@@ -84,6 +86,7 @@ export class Claims {
     this.#leaders = parts.leaders;
     this.#batches = new Batches(context, parts.voterStates);
     this.deadlocks = new Deadlocks(context, (id) => this.held(id) !== undefined);
+    this.refreshes = new Refreshes(context);
   }
 
   get size(): number {
@@ -110,6 +113,11 @@ export class Claims {
     return claim && waitReportOf(claim, this.#context, this.#voterStates);
   }
 
+  refresh(id: ClaimId): void {
+    const claim = this.#byId.get(id);
+    if (claim !== undefined) this.refreshes.refresh(claim);
+  }
+
   of(round: Round): Claim {
     const claim = this.#byId.get(round.claim);
     assert(claim !== undefined, 'a round ends with its claim');
@@ -124,6 +132,7 @@ export class Claims {
     const waitsUntil = Math.min(
       this.#timeouts.nextAt(),
       this.#nonBlockingTimeouts.nextAt() + busyLagMs,
+      this.refreshes.nextDueAt(),
     );
     const beginsAt = this.#batched.nextAt();
     return Math.min(waitsUntil, beginsAt, this.#cache.nextAt(), this.deadlocks.nextDueAt());
@@ -203,6 +212,7 @@ export class Claims {
     if (claim.deadline !== Infinity) timeouts.add(claim.deadline, claim);
     else if (claim.request.patience === 'try') this.#unsentNonBlocking.push(claim);
     this.deadlocks.add(claim);
+    this.refreshes.add(claim);
   }
 
   startNonBlockingTimeouts(listened: TimeMs): void {

@@ -80,6 +80,8 @@ export class Coordinator {
         return this.claims.release(call.claim);
       case 'heed':
         return this.claims.watchContended(call.claim);
+      case 'refresh':
+        return this.claims.refresh(call.claim);
       case 'downgrade':
         return this.claims.downgrade(call.claim);
       case 'retire':
@@ -296,6 +298,7 @@ export class Coordinator {
     this.claims.closeBatches(now);
     if (now >= this.rounds.retryAt) this.rounds.retryOverloaded();
     this.claims.deadlocks.advance();
+    this.claims.refreshes.advance();
     this.decideChanged();
     this.leaders.advance();
   }

@@ -2,7 +2,7 @@
 
 import type { HybridClock, Now } from '../model/clock.ts';
 import type { PeerId, RoundNumber } from '../model/ids.ts';
-import type { Holder, Message } from '../model/message.ts';
+import type { Message, Queued } from '../model/message.ts';
 import type { CoreOptions } from '../model/options.ts';
 import type { Output, VoterState } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';
@@ -22,6 +22,6 @@ export interface NodeContext {
   readonly sendAtOnce: (to: PeerId) => void;
   readonly emit: (output: Output) => void;
   readonly stateOf: (voter: PeerId) => VoterState;
-  /** Returns the holders ahead of a round in the local voter's queue. */
-  readonly holdersAhead: (round: RoundNumber) => readonly Holder[];
+  /** Describes what is ahead of a round in the local voter's queue. */
+  readonly queueAhead: (round: RoundNumber) => Pick<Queued, 'ahead' | 'holders'>;
 }

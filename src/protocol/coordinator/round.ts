@@ -69,6 +69,8 @@ export interface VoterReply {
   yielded: Generation;
   ahead: number;
   holders: readonly Holder[];
+  /** When the last VOTE or QUEUED arrived, on the lease clock (rule 5.12). */
+  repliedAt: number;
 }
 
 export interface CastVote {
@@ -238,17 +240,29 @@ export function setAnswer(
   answer: VoterReply['answer'],
 ): VoterReply {
   const yielded = generation(0);
-  replies[index] ??= { answer, current: true, vote: null, yielded, ahead: 0, holders: noHolders };
+  replies[index] ??= {
+    answer,
+    current: true,
+    vote: null,
+    yielded,
+    ahead: 0,
+    holders: noHolders,
+    repliedAt: 0,
+  };
   const reply = replies[index];
   if (!reply.current || reply.answer !== 'busy' || answer === 'overloaded') reply.answer = answer;
   reply.current = true;
   return reply;
 }
 
-/** Returns a copy that shares no mutable state, with `maxHoldUntil` shifted by `shiftMs`. */
+/** Returns a copy that shares no mutable state, with its times shifted by `shiftMs`. */
 export function copyOf(round: Round, shiftMs: number): Round {
   const { phase } = round;
-  const copy = { ...round, replies: Array.from(round.replies, (reply) => reply && { ...reply }) };
+  const replies = Array.from(
+    round.replies,
+    (reply) => reply && { ...reply, repliedAt: reply.repliedAt + shiftMs },
+  );
+  const copy = { ...round, replies };
   if (phase.state !== 'committed') return copy;
   return { ...copy, phase: { ...phase, maxHoldUntil: later(phase.maxHoldUntil, shiftMs) } };
 }

@@ -260,6 +260,7 @@ export class Rounds {
     this.endings.setVote(round, reply, vote);
     reply.ahead = vote.pending.length;
     reply.holders = none;
+    reply.repliedAt = this.#context.at.lease;
     if (isCommitted(round)) return;
     this.#reviewReplies(round);
     // Raise the token early, so that the round trip overlaps the wait for other rounds (rule 5.3).
@@ -292,6 +293,7 @@ export class Rounds {
     const reply = setAnswer(round, index, 'queued');
     reply.ahead = ahead;
     reply.holders = holders;
+    reply.repliedAt = this.#context.at.lease;
     if (isCommitted(round)) return;
     this.#reviewReplies(round);
     // A stealing round needs a greater token than the holder (rule 8.8).

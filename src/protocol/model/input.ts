@@ -56,6 +56,12 @@ export interface Heed {
   readonly claim: ClaimId;
 }
 
+/** Requests new replies for a waiting claim whose caller is about to time out (rule 5.12). */
+export interface Refresh {
+  readonly type: 'refresh';
+  readonly claim: ClaimId;
+}
+
 /**
  * Queries the voters for holders and waiters. The node responds once, with `looked` (rule 10.5).
  */
@@ -263,6 +269,7 @@ export type Call =
   | Acquire
   | ReleaseClaim
   | Heed
+  | Refresh
   | Downgrade
   | ObserveElection
   | UnobserveElection

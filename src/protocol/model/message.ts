@@ -153,8 +153,9 @@ export interface Refuse {
 export interface Queued {
   readonly type: 'queued';
   readonly round: RoundNumber;
-  /** Number of other rounds on its busiest resource, or 0 if no conflicting round is ahead. */
+  /** Number of conflicting rounds ahead. In a long queue, it also counts the rounds behind. */
   readonly ahead: number;
+  /** The holders ahead. One with a `heldForMs` of 0 may only have the vote (rule 5.12). */
   readonly holders: readonly Holder[];
   /**
    * For a stealing round, an upper bound on the tokens of the held rounds ahead (rule 8.8).

@@ -42,6 +42,7 @@ const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   acquire: 'call',
   release: 'call',
   heed: 'call',
+  refresh: 'call',
   downgrade: 'call',
   look: 'call',
   observe: 'call',
@@ -151,6 +152,8 @@ function describeAction({ input, outputs }: PeerEvent & { readonly type: 'step' 
       return `downgrades claim ${input.claim}`;
     case 'heed':
       return `watches claim ${input.claim} for contention`;
+    case 'refresh':
+      return `refreshes the replies to claim ${input.claim}`;
     case 'look':
       return `queries ${input.name ?? 'all locks'}`;
     case 'observe':

@@ -125,6 +125,7 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
     }
     case 'release':
     case 'heed':
+    case 'refresh':
     case 'downgrade':
       return `${input.type} claim=${input.claim}`;
     case 'look':

@@ -120,6 +120,7 @@ const input = union<Input, 'type'>('input', 'type', {
   },
   release: { claim },
   heed: { claim },
+  refresh: { claim },
   downgrade: { claim },
   look: { look: whole(1), name: nullable(name) },
   observe: { name, floor: stamp },

@@ -62,7 +62,7 @@ function canonicalMessage(message: Message): Message {
 
 function canonicalReply({ answer, current, vote, yielded }: VoterReply): VoterReply {
   const sorted = vote && { ...vote, pending: vote.pending.toSorted() };
-  return { answer, current, vote: sorted, yielded, ahead: 0, holders: [] };
+  return { answer, current, vote: sorted, yielded, ahead: 0, holders: [], repliedAt: 0 };
 }
 
 function byKey(a: readonly [string, ...unknown[]], b: readonly [string, ...unknown[]]): number {

@@ -1,0 +1,40 @@
+/** Describes the part of a queue that is ahead of an entry, for replies and errors. */
+
+import type { TimeMs } from '../model/ids.ts';
+import type { Holder, Queued } from '../model/message.ts';
+import { queueOf } from '../queue/queue.ts';
+import { conflictsAhead } from './conflicts.ts';
+import { type Entry, isRanked } from './entry.ts';
+
+/** Maximum number of holders listed in a reply, and of entries searched to find them. */
+const holdersMax = 8;
+const searchMax = 16;
+
+/** Counts the conflicting entries ahead, and lists the committed ones. */
+export function queueAhead(entry: Entry, now: TimeMs): Pick<Queued, 'ahead' | 'holders'> {
+  const found = conflictsAhead(entry, searchMax);
+  const holders: Holder[] = [];
+  for (const { committedAt, peer } of found) {
+    if (committedAt === null || holders.length === holdersMax) continue;
+    holders.push({ peer, heldForMs: Math.max(0, now - committedAt) });
+  }
+  return { ahead: found.length < searchMax ? found.length : estimateAhead(entry), holders };
+}
+
+/**
+ * Lists the round ahead that has this voter's vote, as held for 0 ms. If no round is committed, a
+ * paused waiter may be blocking the queue, and the error should point to it (rule 5.12).
+ */
+export function nextHolder(entry: Entry): readonly Holder[] {
+  const [first] = conflictsAhead(entry, 1);
+  return first && isRanked(first) ? [{ peer: first.peer, heldForMs: 0 }] : [];
+}
+
+/** Estimates the number of entries ahead from the longest queue, which avoids a traversal. */
+function estimateAhead(entry: Entry): number {
+  let ahead = 0;
+  for (let place = entry.place; place !== null; place = place.sibling) {
+    ahead = Math.max(ahead, queueOf(place).size - 1);
+  }
+  return ahead;
+}
