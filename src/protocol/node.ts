@@ -567,9 +567,6 @@ export class Node {
         return voter?.onObserve(from, message);
       case 'probe':
         return voter?.onProbe(from, message, this.#voters.isDivided);
-      case 'watch':
-        if (message.incarnation !== this.#self.incarnation) return;
-        return this.#coordinator.rounds.onWatch(from.peer, message.round);
       case 'settled':
         if (message.incarnation !== this.#self.incarnation) return;
         this.#roles.recovery?.settle(from.peer);
@@ -578,6 +575,7 @@ export class Node {
         return this.#roles.setRecovering(from, false);
       case 'hello':
       case 'state':
+      case 'watch':
         return;
       default:
         if (isRecordMessage(message)) return this.#records.onMessage(from.peer, message);

@@ -71,7 +71,6 @@ export function roundOf(number: number, changes: Partial<Round> = {}): Round {
     claim: claimId(number),
     resources: exclusively('x'),
     voters: { groups: [], indexes: [] },
-    watchers: [],
     isRecorded: false,
     ticket: stamp(number),
     token: stamp(number),

@@ -58,6 +58,7 @@ export interface Setting {
   readonly hasFixedIds: boolean;
   /** Whether waiting claims outlast a missing quorum (rule 13.15). */
   readonly hasDiscovery: boolean;
+  readonly votesEarly: boolean;
   /** The number given to a name, or the other one. */
   readonly count: (name: string, otherwise: number) => number;
 }
@@ -107,6 +108,7 @@ export class TraceMesh {
           waitersMax: count('waiters', defaultLimits.waitersMax),
         },
         resultPrefix: 'result',
+        votesEarly: setting.votesEarly,
         durableMark: isDurable ? stamp(0) : null,
         maxClockAheadMs: 3_600_000,
         deadlockProbeMs: count('probe', 1_000),

@@ -63,9 +63,9 @@ export interface VoterAnswer {
    * The voter's response:
    *
    * - `yes`: the voter voted for the request.
-   * - `behind`: the voter cast a conditional vote, which takes effect as soon as the requests ahead
-   *   in the queue have finished.
-   * - `queued`: the voter queued the request, but has not voted for it yet.
+   * - `behind`: the request is near the front of the queue, and gets the vote as soon as the
+   *   requests ahead of it have finished.
+   * - `queued`: the request is further back in the queue, or the voter cannot vote yet.
    * - `busy`: the voter rejected a non-blocking request because the lock is held.
    * - `overloaded`: the voter rejected the request because it has reached a limit on the number of
    *   lock requests.

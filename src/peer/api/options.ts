@@ -178,9 +178,9 @@ export interface PeerLimits {
   readonly idleResourcesMax?: number | undefined;
   /**
    * How far down the queue a voter votes in advance. A waiting request gets an early vote if at
-   * most this many conflicting requests are ahead of it. The vote takes effect as soon as those
-   * requests finish, which speeds up the lock handoff. A higher value helps when many waiting calls
-   * time out or are aborted, but increases network traffic.
+   * most this many conflicting requests are ahead of it, and all of them are from its own peer. The
+   * lock then passes between those requests without a network round trip. A higher value helps when
+   * many calls on one peer take turns, but increases network traffic.
    *
    * @default 8
    */

@@ -536,7 +536,7 @@ function announcesGrant(outputs: readonly Output[]): boolean {
 
 /** Builds a core's options from the peer's options and the state left by earlier cores. */
 function nodeOptionsOf(
-  { durable, mesh: { hasFixedIds }, options }: CoreContext,
+  { durable, mesh: { hasFixedIds }, options, runtime }: CoreContext,
   { entry, incarnation, kept = hasFixedIds ? durable.kept : undefined }: DriverStart,
 ): NodeOptions {
   const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
@@ -556,6 +556,7 @@ function nodeOptionsOf(
     ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
     ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),
     ...(kept !== undefined && { kept }),
+    ...(runtime.watcher?.votesEarly && { votesEarly: true }),
     ...(options.discovery !== null && { discovery: entry ?? { clock: noStamp, isFounder: false } }),
   };
 }

@@ -15,7 +15,6 @@ import {
   type Incarnation,
   type LeaseTimeMs,
   later,
-  type PeerId,
   type RoundId,
   type RoundNumber,
   type SessionNumber,
@@ -51,8 +50,6 @@ export interface Round {
   isRecorded: boolean;
   /** Each voter's reply, by voter index. */
   readonly replies: (VoterReply | undefined)[];
-  /** The peers that have sent WATCH (rule 10.4). */
-  watchers: readonly PeerId[];
 }
 
 export type Phase =

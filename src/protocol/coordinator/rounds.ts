@@ -19,8 +19,6 @@ import {
   type Generation,
   generation,
   later,
-  type PeerId,
-  partsOf,
   type RoundId,
   type RoundNumber,
   roundId,
@@ -33,7 +31,6 @@ import type { Claim } from './claim.ts';
 import { Endings } from './endings.ts';
 import type { NodeContext } from './node-context.ts';
 import {
-  type CastVote,
   copyOf,
   firstToken,
   isAnswered,
@@ -157,7 +154,6 @@ export class Rounds {
       isContended: false,
       isRecorded: false,
       replies: new Array(this.#context.voters.slots.length),
-      watchers: none,
     };
     this.#context.clock.merge(round.token);
     this.#byNumber.set(number, round);
@@ -236,9 +232,6 @@ export class Rounds {
     const message: Message =
       token === null ? { type: 'abort', round: number } : { type: 'release', round: number, token };
     for (const index of indexes) this.#post(index, message);
-    for (const peer of round.watchers) {
-      if (!indexes.includes(this.#context.voters.indexOf(peer))) this.#context.post(peer, message);
-    }
     if (mayBeAwaited) this.onEnded(this.#idOf(round), token);
   }
 
@@ -256,7 +249,6 @@ export class Rounds {
     const cast = { incarnation, session, generation, token, pending, floor };
     const reply = setAnswer(round, index, 'voted');
     const vote = this.endings.withoutEnded(mergedVote(cast, reply.vote));
-    if (!isUnconditional(vote)) this.#watchEndings(round, vote);
     this.endings.setVote(round, reply, vote);
     reply.ahead = vote.pending.length;
     reply.holders = none;
@@ -266,27 +258,6 @@ export class Rounds {
     // Raise the token early, so that the round trip overlaps the wait for other rounds (rule 5.3).
     if (!isUnconditional(vote) && vote.floor >= firstToken(round)) this.raise(round);
     this.changed.push(round);
-  }
-
-  /**
-   * Sends WATCH for the rounds that a vote waits for, unless this peer is a voter in every group
-   * and will receive their RELEASE or ABORT anyway (rule 10.4).
-   */
-  #watchEndings({ voters }: Round, { pending }: CastVote): void {
-    const { options, post } = this.#context;
-    const own = this.#context.voters.indexOf(options.id);
-    if (voters.groups.every(({ indexes }) => indexes.includes(own))) return;
-    for (const id of pending) {
-      const { peer, incarnation, number } = partsOf(id);
-      if (peer === options.id || this.endings.awaited.has(id)) continue;
-      post(peer, { type: 'watch', incarnation, round: number });
-    }
-  }
-
-  onWatch(peer: PeerId, number: RoundNumber): void {
-    const round = this.get(number);
-    if (round === undefined || round.watchers.includes(peer)) return;
-    round.watchers = [...round.watchers, peer];
   }
 
   onQueued(round: Round, index: number, { ahead, holders, floor }: Queued): void {

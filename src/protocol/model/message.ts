@@ -155,7 +155,7 @@ export interface Queued {
   readonly round: RoundNumber;
   /** Number of conflicting rounds ahead. In a long queue, it also counts the rounds behind. */
   readonly ahead: number;
-  /** The holders ahead. One with a `heldForMs` of 0 may only have the vote (rule 5.12). */
+  /** The holders ahead. One with a `heldForMs` of 0 may still be waiting (rule 5.12). */
   readonly holders: readonly Holder[];
   /**
    * For a stealing round, an upper bound on the tokens of the held rounds ahead (rule 8.8).
@@ -215,7 +215,7 @@ export interface Release {
   readonly token: Stamp;
 }
 
-/** Asks another coordinator for the RELEASE or ABORT of its round (rule 10.4). */
+/** Asks for a round's RELEASE or ABORT. Only peers before 0.7.0 send or answer it (rule 10.4). */
 export interface Watch {
   readonly type: 'watch';
   /** The coordinator incarnation that started the round. */

@@ -286,8 +286,8 @@ export interface KnownHolder {
  * A voter's reply to a claim.
  *
  * - `yes`: the vote is effective.
- * - `behind`: the vote is waiting for other rounds to end.
- * - `queued`: the voter has recorded the round, but has not voted.
+ * - `behind`: the round is near the front, and has the vote once the rounds ahead have ended.
+ * - `queued`: the round is recorded, but it is far back, or the voter cannot vote yet.
  * - `busy`, `overloaded`: the voter refused the round.
  * - `silent`: the voter is linked, but has not replied yet.
  * - `unasked`: the voter is linked, but the claim's round has not started (rules 5.1, 8.5).

@@ -4,7 +4,7 @@ import type { TimeMs } from '../model/ids.ts';
 import type { Holder, Queued } from '../model/message.ts';
 import { queueOf } from '../queue/queue.ts';
 import { conflictsAhead } from './conflicts.ts';
-import { type Entry, isRanked } from './entry.ts';
+import type { Entry } from './entry.ts';
 
 /** Maximum number of holders listed in a reply, and of entries searched to find them. */
 const holdersMax = 8;
@@ -22,12 +22,12 @@ export function queueAhead(entry: Entry, now: TimeMs): Pick<Queued, 'ahead' | 'h
 }
 
 /**
- * Lists the round ahead that has this voter's vote, as held for 0 ms. If no round is committed, a
- * paused waiter may be blocking the queue, and the error should point to it (rule 5.12).
+ * Lists the first round ahead, as held for 0 ms. If no round is committed, a paused waiter may be
+ * blocking the queue, and the error should point to it (rule 5.12).
  */
 export function nextHolder(entry: Entry): readonly Holder[] {
   const [first] = conflictsAhead(entry, 1);
-  return first && isRanked(first) ? [{ peer: first.peer, heldForMs: 0 }] : [];
+  return first ? [{ peer: first.peer, heldForMs: 0 }] : [];
 }
 
 /** Estimates the number of entries ahead from the longest queue, which avoids a traversal. */

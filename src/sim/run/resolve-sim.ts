@@ -37,6 +37,7 @@ export interface ResolvedSim {
   readonly goals: readonly string[];
   readonly isCold: boolean;
   readonly isTls: boolean;
+  readonly earlyVoterShare: number;
   readonly latency: Latency;
   /** A hash of the options. Runs of a scenario with equal fingerprints and seeds are identical. */
   readonly fingerprint: string;
@@ -80,6 +81,9 @@ export const proposes: unique symbol = Symbol('proposes');
  * early-frames.ts).
  */
 export const withoutTls: unique symbol = Symbol('withoutTls');
+
+/** An internal option that sets `World.earlyVoterShare`. */
+export const earlyVoterShare: unique symbol = Symbol('earlyVoterShare');
 
 const act = 'simulate';
 const seedsMax = 10_000_000;
@@ -143,6 +147,7 @@ export function resolveSim(options: SimOptions): ResolvedSim {
     goals: goalsOf(options.goals ?? []),
     isCold: flagOf('cold', options.cold, false),
     isTls: !(withoutTls in options),
+    earlyVoterShare: earlyVoterShare in options ? Number(options[earlyVoterShare]) : 0,
     seeds: seedsOf(options.seeds ?? 1),
     shrinks: flagOf('shrink', options.shrink, true),
     timeoutMs: msOf(act, options.timeout ?? 600_000, 'timeout'),

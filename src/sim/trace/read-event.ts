@@ -300,6 +300,7 @@ const nodeOptions = object<NodeOptions & { name?: string }>({
   ),
   limits: readLimits,
   resultPrefix: optional(text),
+  votesEarly: optional(flag),
 });
 
 const requests = optional(list(object<TraceRequest>({ at, host: text, what: text })));

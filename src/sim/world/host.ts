@@ -259,6 +259,7 @@ export class Host {
   #createProcess(): Process {
     const { kernel, network, seed } = this.#world;
     const watcher: StepWatcher = {
+      votesEarly: Stream.of(seed, `early/${this.name}`).chance(this.#world.earlyVoterShare),
       onStep: (core, step) => this.#world.onStep(this, core, step),
       onStart: (core, start) => {
         this.#core = core;

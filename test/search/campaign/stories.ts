@@ -25,6 +25,7 @@ import { storiesOfSurvivors } from './stories-of-survivors.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
 import { storiesOfUnlistedPeers } from './stories-of-unlisted-peers.ts';
 import { storiesOfUse } from './stories-of-use.ts';
+import { storiesOfWaiters } from './stories-of-waiters.ts';
 import type { Story } from './story.ts';
 import { traffic } from './traffic.ts';
 
@@ -42,6 +43,7 @@ type Stories<S> = ReadonlyMap<string, S & { readonly share: number }>;
 export const ofFixedVoters: Stories<Story> = gather<Story>([
   [1, storiesOfUse],
   [1, storiesOfFaults],
+  [1, storiesOfWaiters],
   [3 / 4, storiesOfChange],
   [1 / 4, storiesOfStops],
   [1 / 2, storiesOfPermits],

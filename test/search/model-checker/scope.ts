@@ -110,6 +110,8 @@ export interface Scope {
   readonly islands: string;
   /** The id of a peer whose links have version 2 of the wire. */
   readonly oldPeer: string;
+  /** The ids of the peers that vote in advance, as before 0.7.0 (rule 4.12). */
+  readonly earlyVoters: string;
   /** Each peer has a state file. A write takes any time. */
   readonly hasFiles: boolean;
   /** The search starts before the peers have met. */
@@ -195,6 +197,7 @@ export function scope(name: string, changes: Partial<Scope> = {}): Scope {
     apart: '',
     islands: ids,
     oldPeer: '',
+    earlyVoters: '',
     hasFiles: false,
     isCold: false,
     knowsRecords: false,
@@ -234,5 +237,6 @@ export function optionsOf(scope: Scope, peer: number): NodeOptions {
     maxClockDrift: 0.01,
     allowSteal: true,
     limits: defaultLimits,
+    votesEarly: `${scope.earlyVoters}${oldPeer}`.includes(idOf(peer)),
   };
 }
