@@ -14,6 +14,7 @@ import {
   serviceSystems,
 } from './service/names.ts';
 import { type SystemName, systemNames } from './system-names.ts';
+import { type WaiterMeasure, waiterMeasures } from './waiters/names.ts';
 
 /** What all suites understand. */
 interface CommonFlags {
@@ -71,23 +72,32 @@ export interface ScheduleFlags extends CommonFlags {
   readonly measures: readonly string[];
 }
 
+/** What a crashed waiter or a handoff costs. */
+export interface WaiterFlags extends CommonFlags {
+  readonly suite: 'waiters';
+  readonly quick: boolean;
+  readonly measures: readonly WaiterMeasure[];
+}
+
 export type Flags =
   | SpeedFlags
   | ServiceFlags
   | DiscoveryFlags
   | ScaleFlags
   | PermitFlags
-  | ScheduleFlags;
+  | ScheduleFlags
+  | WaiterFlags;
 
 const scheduleCounts = ['2000', '20000'];
 
-const suitesText = 'speed, service, permits, schedules, discovery or scale';
+const suitesText = 'speed, service, permits, schedules, waiters, discovery or scale';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
                    service, what it costs at 50 a second in fresh processes,
                    permits, what a semaphore costs,
                    schedules, what jobs cost when they are due together,
+                   waiters, what a crashed waiter or a handoff costs,
                    discovery, what a mesh with discover costs, or
                    scale, what it costs with cached locks, and with many locks, voters or jobs
   --json           finish with a line of JSON
@@ -96,6 +106,7 @@ export const usage: string = `Usage: npm run bench -- [options]
                    for service: ${serviceSettings.join(', ')};
                    for permits: ${permitMeasures.join(', ')};
                    for schedules: ${scheduleCounts.join(', ')};
+                   for waiters: ${waiterMeasures.join(', ')};
                    for discovery: ${discoveryMeasures.join(', ')};
                    for scale: ${scaleMeasures.join(', ')}
   --quick          a short run, with unreliable figures; not for scale
@@ -149,6 +160,11 @@ export function parseFlags(args: readonly string[]): Flags {
     refuse(suite, { '--systems': values.systems });
     const known = quick ? ['200'] : scheduleCounts;
     const measures = namesIn('measures', values.measures, known) ?? known;
+    return { suite, ...common, quick, measures };
+  }
+  if (suite === 'waiters') {
+    refuse(suite, { '--systems': values.systems });
+    const measures = namesIn('measures', values.measures, waiterMeasures) ?? waiterMeasures;
     return { suite, ...common, quick, measures };
   }
   if (suite !== 'speed') {

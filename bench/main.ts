@@ -13,6 +13,7 @@ import { runSchedules } from './schedules/suite.ts';
 import { runService } from './service/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
+import { runWaiters } from './waiters/suite.ts';
 
 const placement = 'separate processes on loopback, placed by the scheduler';
 
@@ -48,6 +49,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runScale(flags, stage);
     case 'schedules':
       return runSchedules(flags, stage);
+    case 'waiters':
+      return runWaiters(flags, stage);
     case 'permits':
       return runPermits(flags, stage);
   }

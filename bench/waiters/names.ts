@@ -1,0 +1,7 @@
+/** The measures of the `waiters` suite. */
+
+const names = ['killed', 'uncontended', 'capacity', 'contended'] as const;
+
+export type WaiterMeasure = (typeof names)[number];
+
+export const waiterMeasures: readonly WaiterMeasure[] = names;
