@@ -27,10 +27,11 @@ export type TryPermitOptions = Omit<TryAcquireOptions, 'mode'>;
  *
  * Each permit is a separate lock, and a peer that is waiting for a permit may queue for all of them
  * at the same time. Each of these requests counts toward `limits.claimsMax`. If the waiting peer
- * crashes, its requests stay in the queues until they expire, which can block all permits for one
- * lease period. If a peer's calls keep waiting for a semaphore with more than 33 permits, the peer
- * stays in the queues for up to a second between calls. Queries and the CLI show it as waiting. A
- * crash or a blocked event loop during that second also delays other callers.
+ * crashes, its requests leave the queues as soon as its connections close. If it is paused, or its
+ * host fails without closing them, it can block all permits for up to one lease period. If a peer's
+ * calls keep waiting for a semaphore with more than 33 permits, the peer stays in the queues for up
+ * to a second between calls. Queries and the CLI show it as waiting. A blocked event loop during
+ * that second also delays other callers.
  *
  * Callers that hold one permit while waiting for another can deadlock. To get a warning about a
  * possible deadlock, either request the second permit from inside the first permit's `request`
