@@ -225,7 +225,7 @@ export class Coordinator {
     this.#context.emit({ type: 'failed', claim: claim.request.claim, failure });
   }
 
-  /** Handles another peer's RELEASE or ABORT, which allows a one-message handoff (rule 5.2). */
+  /** Handles another peer's RELEASE or ABORT, which can make a vote effective (rule 5.2). */
   onEnded({ peer, incarnation }: Omit<LinkUp, 'type'>, message: Release | Abort): void {
     // With no claims, skip the message. A round that begins later does not need it, because that
     // round will get a newer vote.

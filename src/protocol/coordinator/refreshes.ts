@@ -16,6 +16,9 @@ export const lastLeadMs = 10;
 /** The holders in an older reply are not reported. The margin is for a late timer. */
 export const replyAgeMsMax: number = firstLeadMs + 50;
 
+/** Replies that arrive further apart than this belong to different refreshes. */
+export const replySpreadMsMax = 100;
+
 /** Returns the time of the next refresh after `now`, or `deadline` if no refresh is left. */
 export function nextRefreshAt(deadline: number, now: number): number {
   if (now < deadline - firstLeadMs) return deadline - firstLeadMs;
@@ -58,8 +61,9 @@ export class Refreshes {
     if (round === null || !this.#needsReplies(round)) return;
     const { post, voters } = this.#context;
     for (const [index, reply] of round.replies.entries()) {
-      const isInQueue = reply?.current && (reply.answer === 'queued' || reply.answer === 'voted');
-      if (isInQueue && reply.ahead > 0) post(voters.voterAt(index), prepareOf(round));
+      if (!reply?.current) continue;
+      const waits = reply.answer === 'queued' || (reply.answer === 'voted' && reply.ahead > 0);
+      if (waits) post(voters.voterAt(index), prepareOf(round));
     }
   }
 

@@ -286,7 +286,7 @@ export interface KnownHolder {
  * A voter's reply to a claim.
  *
  * - `yes`: the vote is effective.
- * - `behind`: the round is near the front, and has the vote once the rounds ahead have ended.
+ * - `behind`: the round is near the front, and gets the vote once the rounds ahead have ended.
  * - `queued`: the round is recorded, but it is far back, or the voter cannot vote yet.
  * - `busy`, `overloaded`: the voter refused the round.
  * - `silent`: the voter is linked, but has not replied yet.

@@ -22,7 +22,7 @@ import { Place, Queue } from '../queue/queue.ts';
 export type LastAnswer = 'nothing' | 'queued' | 'voted' | 'voted-after';
 
 /** Bit flags for `Entry.notices`, which records the messages already sent to avoid repeats. */
-export const notice = { inquire: 1, refuse: 2, contended: 4, revoke: 8 } as const;
+export const notice = { inquire: 1, refuse: 2, contended: 4, revoke: 8, queuedFirst: 16 } as const;
 
 export const never: TimeMs = timeMs(Infinity);
 
