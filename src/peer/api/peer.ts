@@ -671,7 +671,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * **Exiting without `close()`.** On `process.exit()`, the peer tries to release its locks after
    * your own `exit` listeners have run. The locks' signals do not abort, and one of your writes may
    * still be in flight when the next holder starts, so protect your writes with the fencing token.
-   * In cases such as the following, locks are not released, just as if the process had crashed:
+   * In cases such as the following, held locks are not released, as if the process had been killed:
    *
    * - The process is terminated by an uncaught exception or an unhandled signal.
    * - A file operation or child process is running or has just finished, or the process has a
@@ -681,6 +681,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * - The lock is held by a job or by `runOnce`.
    * - The release message cannot be written to a socket immediately.
    * - `process.exit()` is called from a lockmesh event listener.
+   *
+   * On `process.exit()`, an uncaught exception or an unhandled rejection, the exiting peer also
+   * tries to withdraw its waiting calls and release its unused cached locks, because no work runs
+   * under them. The withdrawn calls never settle.
    *
    * A voter that exits without `close()` does not hand off its vote. If you use `discover`, the
    * mesh may then have to bootstrap again. This can happen if the mesh's only voter exits, or if

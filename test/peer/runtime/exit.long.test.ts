@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../examples/service/free-ports.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
+import type { Lock, Peer } from '../../../src/peer/index.ts';
 
 const pem = (name: string) =>
   readFileSync(new URL(`../../support/certificates/${name}.pem`, import.meta.url), 'utf8');
@@ -32,8 +33,10 @@ const programOf = (leave: string) => `
 /**
  * Runs a program as the third voter. Returns a different voter, and the program's exit code and
  * output.
+ *
+ * @param prepare runs on that voter while the program starts
  */
-async function afterExit(scheme: string, program: string) {
+async function afterExit(scheme: string, program: string, prepare?: (peer: Peer) => Promise<void>) {
   const ports = await freePorts(3);
   const optionsOf = (index: number) => ({
     id: `v${index}`,
@@ -47,11 +50,13 @@ async function afterExit(scheme: string, program: string) {
   });
   const [peer, other] = await Promise.all([createPeer(optionsOf(0)), createPeer(optionsOf(1))]);
   onTestFinished(() => Promise.all([peer.close(), other.close()]).then(() => {}));
+  const prepared = prepare?.(peer);
   const args = ['--input-type=module', '-e', program, JSON.stringify(optionsOf(2))];
-  const { code, stdout } = await promisify(execFile)(process.execPath, args).catch(
+  const { code, stderr, stdout } = await promisify(execFile)(process.execPath, args).catch(
     (error) => error,
   );
-  return { code, peer, stdout };
+  await prepared;
+  return { code, peer, stderr, stdout };
 }
 
 test.each([
@@ -117,6 +122,102 @@ test.each([
   const { peer, stdout } = await afterExit('ws', `${holder} console.log('exits'); ${exit};`);
   expect(stdout).toMatch(/^exits/);
   expect(await peer.tryAcquire('held')).toBe(null);
+});
+
+/** The delay lets a TLS socket finish its last write. Until then, it sends no further frame. */
+const throwing = `setTimeout(() => { throw new Error('bug'); }, 100)`;
+const exitingHandler = `process.on('uncaughtException', (error) => {
+  console.error(error);
+  process.exit(3);
+})`;
+
+/** Voters vote in advance behind a lock of the same peer, so only a withdrawal frees `awaited`. */
+const busyHolder = `
+  import { createPeer } from 'lockmesh';
+  const peer = await createPeer(JSON.parse(process.argv[1]));
+  const linger = 60_000;
+  for (const name of ['cached', 'reused']) await peer.withLock(name, () => {}, { linger });
+  await peer.acquire('reused', { linger });
+  const read = () => peer.acquire('shared', { linger, mode: 'shared' });
+  const [reader] = await Promise.all([read(), read()]);
+  await reader.release();
+  await peer.semaphore('pool', 1).acquire();
+  const held = await peer.acquire('held');
+  held.signal.onabort = () => console.log('aborted');
+  for (const names of [['held', 'awaited'], 'reused', 'shared']) {
+    peer.acquire(names).finally(() => console.log('settled'));
+  }
+  await peer.query({ scope: 'mesh' });
+`;
+
+test.each([
+  ['an uncaught exception', 'ws', throwing, 1],
+  ['an uncaught exception', 'wss', throwing, 1],
+  ['an unhandled rejection', 'ws', `Promise.reject(new Error('bug'))`, 1],
+  ['a handler that exits', 'ws', `${exitingHandler}; ${throwing}`, 3],
+  [
+    'an abort listener that throws during a core step',
+    'ws',
+    `(await peer.acquire('brief', { maxHold: 500 })).signal.onabort = () => {
+      throw new Error('bug');
+    }`,
+    1,
+  ],
+])('%s over %s frees only the locks that are not in use', async (_, scheme, crash, exitCode) => {
+  const { code, peer, stderr, stdout } = await afterExit(scheme, `${busyHolder} ${crash};`);
+  expect({ code, stdout }).toEqual({ code: exitCode, stdout: '' });
+  expect(stderr.match(/^\w*Error.*/gm)).toEqual(['Error: bug']);
+  expect((await peer.acquire(['awaited', 'cached'], { timeout: 3_000 })).held).toBe(true);
+  for (const name of ['held', 'pool#0', 'reused', 'shared']) {
+    expect(await peer.tryAcquire(name), name).toBe(null);
+  }
+});
+
+test.each([
+  ['a semaphore call', ['pool#0'], `void peer.semaphore('pool', 1).acquire()`],
+  [
+    'the kept claims of a semaphore',
+    Array.from({ length: 39 }, (_, slot) => `pool#${slot}`),
+    `const pool = peer.semaphore('pool', 40);
+    let permit = await pool.acquire();
+    for (let waits = 0; waits < 3; waits++) {
+      const next = pool.acquire();
+      await sleep(200);
+      await permit.release();
+      permit = await next;
+    }`,
+  ],
+  ['a standby', ['leader'], `void peer.elect('leader').run(() => {})`],
+])('an uncaught exception withdraws %s', async (_, names, wait) => {
+  const program = `
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { createPeer } from 'lockmesh';
+    const peer = await createPeer(JSON.parse(process.argv[1]));
+    await peer.ready();
+    while ((await peer.query({ scope: 'mesh' })).held.length === 0) await sleep(10);
+    ${wait};
+    await sleep(200);
+    ${throwing};
+  `;
+  let lock: Lock | undefined;
+  const { peer, stderr } = await afterExit('ws', program, async (voter) => {
+    lock = await voter.acquire(names);
+  });
+  expect(stderr).toContain('Error: bug');
+  await lock?.release();
+  expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
+});
+
+test('a call keeps waiting if an exception handler keeps the process alive', async () => {
+  const program = `${holder}
+    const next = peer.acquire('held');
+    held.signal.onabort = null;
+    process.on('uncaughtException', () => setTimeout(() => held.release()));
+    ${throwing};
+    console.log((await next).held);
+    process.exit();
+  `;
+  expect((await afterExit('ws', program)).stdout).toBe('true\n');
 });
 
 test('under Deno, which does not list pending work, an exit releases no lock', async () => {

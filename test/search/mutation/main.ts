@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { crashWithdrawals } from '../../support/machine/crash-withdrawals.ts';
 import { unprovenEnds } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
@@ -134,7 +135,7 @@ function seedsOf(mutant: Mutant): readonly string[] {
  */
 function kindOf({ check }: Mutant): Kind | null {
   if (check === 'model-checker' || check.startsWith(onWindows)) return null;
-  return check in unprovenEnds ? 'processes' : 'simulated';
+  return check in unprovenEnds || check in crashWithdrawals ? 'processes' : 'simulated';
 }
 
 function runIn(thread: Thread): Run {

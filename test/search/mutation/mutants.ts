@@ -19,7 +19,7 @@ export interface Mutant {
   readonly name: string;
   /**
    * The check that must kill the mutant: a campaign check, `traces`, `model-checker`, a case in
-   * `unprovenEnds`, or a Windows case (see `onWindows`).
+   * `unprovenEnds` or `crashWithdrawals`, or a Windows case (see `onWindows`).
    */
   readonly check: string;
   /** The rules or sections of the specification that the mutant breaks. */

@@ -1,14 +1,18 @@
-/** Runs a case from unproven-ends.ts, for a mutant that only real processes can kill. */
+/** Runs the case for a mutant that only real processes can kill. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { build } from 'rolldown';
+import { crashWithdrawals, freesLock } from '../../support/machine/crash-withdrawals.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import type { Changes } from './mutate.ts';
 import type { Failure } from './search.ts';
 
 export async function playCase(check: string, build?: string): Promise<Failure | null> {
+  if (check in crashWithdrawals) {
+    return (await freesLock(check, build)) ? null : { check, message: 'The lock stayed blocked' };
+  }
   return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
 }
 

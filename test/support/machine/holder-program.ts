@@ -31,6 +31,9 @@ export interface HolderCalls {
   hold(name: string): Promise<number>;
   /** Holds the lock in a callback that ignores its signal, and never ends. */
   work(name: string): Promise<void>;
+  cache(name: string): Promise<void>;
+  /** Requests the lock together with one that this process holds, so the voter votes in advance. */
+  waitBehindOwnLock(name: string): Promise<void>;
   lead(name: string): Promise<void>;
   /** Resolves at the first run. */
   runJob(name: string): Promise<void>;
@@ -88,6 +91,12 @@ const calls: HolderCalls = {
     new Promise((resolve, reject) => {
       peer.locks.request(name, (lock) => keep(name, lock, resolve)).catch(reject);
     }),
+  cache: (name) => peer.withLock(name, () => {}, { linger: 60_000 }),
+  async waitBehindOwnLock(name) {
+    await peer.acquire('own');
+    void peer.acquire(['own', name]);
+    await peer.query({ scope: 'mesh' });
+  },
   lead: (name) =>
     new Promise((resolve, reject) => {
       election = peer.elect(name);

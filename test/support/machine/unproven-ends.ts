@@ -29,6 +29,9 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
   'an exit in a file operation, before its proof': async (machine) => {
     await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'exitInRead');
   },
+  'an exception, before its proof': async (machine) => {
+    await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'crash');
+  },
   'close() with unfinished work': async (machine) => {
     const holder = await machine.start();
     await holder.ask('work', 'x');
