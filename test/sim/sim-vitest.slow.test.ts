@@ -63,6 +63,13 @@ describe('simTest()', () => {
     });
     expect(again.code).toBe(1);
     expect(again.output).toContain(first);
+
+    const older = await run([...example, '-t', name], {
+      POSTER: 'careless',
+      LOCKMESH_SIM_REPLAY: token.replace(`-v${coreVersion}-`, '-v4-'),
+    });
+    expect(older.output).toContain('is from a different version of lockmesh');
+    expect(older.output).toContain(first);
   });
 
   test('passes for the fixed service with every seed', async () => {

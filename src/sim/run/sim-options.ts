@@ -234,6 +234,8 @@ export interface SimOptions {
   /**
    * The token from a failure report. If it is set, the simulation repeats only that run and ignores
    * `seeds`. An empty string or `undefined` is the same as omitting the option.
+   *
+   * A token from a different version of lockmesh still runs its seed, but the run can differ.
    */
   readonly replay?: string | undefined;
   /**

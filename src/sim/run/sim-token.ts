@@ -1,5 +1,5 @@
 /**
- * Formats and parses replay tokens, such as `sim1-v4-0f3c9a21-7-1ab`. After `sim1`, a token
+ * Formats and parses replay tokens, such as `sim1-v5-0f3c9a21-7-1ab`. After `sim1`, a token
  * contains the version, a fingerprint of the options, the seed, and an optional bitmask of the
  * faults to inject. The seed and the bitmask are in base 36.
  */
@@ -24,6 +24,11 @@ export interface ReplayTokenFields {
   readonly kept: readonly number[] | null;
 }
 
+export interface ParsedToken extends ReplayTokenFields {
+  /** The core version that produced the token. */
+  readonly version: number;
+}
+
 export function formatToken({ fingerprint, seed, kept }: ReplayTokenFields): string {
   const token = `sim1-v${tokenVersion}-${fingerprint}-${seed.toString(36)}`;
   if (kept === null) return token;
@@ -31,23 +36,16 @@ export function formatToken({ fingerprint, seed, kept }: ReplayTokenFields): str
   return `${token}-${bits.toString(36)}`;
 }
 
-/** @throws `TypeError` if the token is invalid or is from a different version */
-export function parseToken(token: unknown): ReplayTokenFields {
+/** @throws `TypeError` if the token is invalid */
+export function parseToken(token: unknown): ParsedToken {
   const text = typeof token === 'string' ? token.trim() : '';
   const match = tokenShape.exec(text);
   if (match === null) throw invalidToken(token);
   const [, version = '2', fingerprint = '', seed = '', bits] = match;
-  if (Number(version) !== tokenVersion) {
-    throw new TypeError(
-      'Cannot replay: the token is from a different version of lockmesh, so it cannot reproduce ' +
-        `the original run (expected the prefix sim1-v${tokenVersion}, received ` +
-        `${describeValue(token)}). Either install that version, or rerun the simulation to get ` +
-        'a new token',
-    );
-  }
   const number = Number.parseInt(seed, 36);
   if (!Number.isSafeInteger(number)) throw invalidToken(token);
-  return { fingerprint, seed: number, kept: bits === undefined ? null : indicesIn(bits) };
+  const kept = bits === undefined ? null : indicesIn(bits);
+  return { fingerprint, seed: number, kept, version: Number(version) };
 }
 
 function invalidToken(token: unknown): TypeError {

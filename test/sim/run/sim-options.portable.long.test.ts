@@ -105,12 +105,7 @@ describe('runSim() rejects', () => {
     ],
     ['a string for faults', { faults: 'many' }, 'plan must be an object, received "many"'],
     ['a malformed replay token', { replay: 'seed 7' }, 'Copy the token from a failure report'],
-    ['a token of 0.1.0 (4c293409)', { replay: 'sim1-v3-00000000-1' }, 'a different version'],
-    [
-      'a token from a different version',
-      { replay: 'sim1-00000000-1' },
-      'a different version of lockmesh',
-    ],
+    ['an old token for different options', { replay: 'sim1-00000000-1' }, 'different options'],
     [
       'a token for different options',
       { replay: `sim1-v${coreVersion}-00000000-1` },
@@ -230,7 +225,7 @@ describe('replay tokens', () => {
     { fingerprint: '0f3c9a21', seed: Number.MAX_SAFE_INTEGER, kept: [] },
     { fingerprint: '0f3c9a21', seed: 7, kept: [0, 1, 31, 32, 199] },
   ])('encode and decode the run %j', (name) => {
-    expect(parseToken(formatToken(name))).toEqual(name);
+    expect(parseToken(formatToken(name))).toEqual({ ...name, version: coreVersion });
     expect(formatToken(name).length).toBeLessThan(200);
   });
 });

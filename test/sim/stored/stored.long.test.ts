@@ -3,12 +3,14 @@
  * never write them again with a later version. record.ts writes them for a new release.
  */
 
+import nodeConsole from 'node:console';
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { DurableState } from '../../../src/peer/driver/durable-state.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import * as sim from '../../../src/sim/index.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { createObserver } from '../../../src/tools/observer/index.ts';
@@ -373,10 +375,29 @@ describe.each(savingReleases)('the runs that $commit saved', ({ commit }) => {
   });
 });
 
-test('a replay token of wire 2 is refused with the reason, and nothing runs', async () => {
-  // 7da2199 and 40e1636 print this token if the scenario throws with these options.
-  const options = { peer: { lease: 1_000 }, faults: sim.swarm({ for: 3_000 }) };
-  const replay = 'sim1-c1fd45cc-1-0';
-  const running = sim.runSim({ ...options, replay }, () => expect.fail('the scenario ran'));
-  await expect(running).rejects.toThrow('the token is from a different version of lockmesh');
+// The releases print these shrunk tokens if the scenario throws with these options.
+describe.each([
+  ['40e1636', 'sim1-c1fd45cc-1-0'],
+  ['4c293409', 'sim1-v3-c1fd45cc-1-0'],
+  ['84790533', 'sim1-v4-c1fd45cc-1-0'],
+])('a replay token of %s', (_, replay) => {
+  const options = { peer: { lease: 1_000 }, faults: sim.swarm({ for: 3_000 }), seeds: 3, replay };
+  const notice = expect.stringContaining('is from a different version of lockmesh');
+
+  test('runs only its seed, with a notice', async () => {
+    const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+    const seeds: number[] = [];
+    await sim.runSim(options, ({ seed }) => void seeds.push(seed));
+    expect(seeds).toEqual([1]);
+    expect(warn).toHaveBeenCalledWith(notice);
+  });
+
+  test('also prints the notice if the run fails, unlike the new token', async () => {
+    const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+    const fail = () => expect.fail('a bug');
+    const { token } = await sim.runSim(options, fail).catch((failure) => failure);
+    expect(token).toBe(`sim1-v${coreVersion}-c1fd45cc-1-0`);
+    await expect(sim.runSim({ ...options, replay: token }, fail)).rejects.toThrow('a bug');
+    expect(warn.mock.calls).toEqual([[notice]]);
+  });
 });

@@ -4,15 +4,12 @@
  * difference. A reworded message belongs in wording.txt instead.
  */
 
-import { runSim } from 'lockmesh/sim';
-
 /** Only these kinds of difference are accepted. */
 type Kind =
   | 'a corrected wrong result'
   | 'a refused set-up that could give two holders'
   | 'a closed way in'
   | 'the inner structure of a snapshot'
-  | 'a refused replay token'
   | 'a job without the lock of its name'
   // It has no entry: the released tests of the clock import inner files, so they do not run here.
   | 'a clock that no longer throws'
@@ -47,15 +44,6 @@ export interface Difference {
   /** Replacements in the file. With them, the tests must pass. */
   readonly edits: readonly (readonly [before: string, after: string])[];
 }
-
-const failure = await runSim({}, () => Promise.reject(new Error('for a token'))).catch(String);
-const tokenStart = /sim1-v\d+/.exec(String(failure))?.[0];
-const replayToken = {
-  tests: ['is skipped when a run of other options is to be repeated'],
-  kind: 'a refused replay token',
-  reason: 'A seed gives another run with another core, so an old token would repeat nothing.',
-  edits: [['sim1-00000000-1', `${tokenStart}-00000000-1`]],
-} as const;
 
 const simulatedTimer = {
   tests: ['runs simulations, too'],
@@ -137,8 +125,6 @@ export const differences: readonly Difference[] = [
     reason: 'The example prints every warning, and catches up across hosts without any history.',
     edits: [["'job-failed: Error: The mail", "'records: undefined', 'job-failed: Error: The mail"]],
   },
-  { commits: ['7da2199'], file: 'test/sim/sim-vitest.integration.test.ts', ...replayToken },
-  { commits: ['40e1636'], file: 'test/sim/sim-vitest.long.test.ts', ...replayToken },
   {
     commits: ['7da2199'],
     file: 'test/sim/sim-steps.test.ts',
