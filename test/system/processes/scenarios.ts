@@ -51,6 +51,29 @@ export const scenarios: readonly MeshCase[] = [
       await mesh.tell('b', 'take', 'x');
     },
   },
+  {
+    name: 'a waiter that is killed does not delay the next waiter',
+    // The lease outlasts the time limit, so the case fails if b has to wait for an expiry.
+    options: { lease: 600_000 },
+    run: async (mesh) => {
+      await mesh.tell('a', 'take', 'x');
+      await mesh.tell('a', 'query');
+      for (const waiter of ['c', 'b']) {
+        mesh.post(waiter, 'take', 'x');
+        await mesh.tell(waiter, 'query');
+      }
+      await mesh.kill('c');
+      // A voter that has not yet seen the link close would still vote for c.
+      for (const voter of ['a', 'b']) {
+        await mesh.until(`${voter} has lost its link to c`, async () => {
+          const { voters } = await mesh.tell(voter, 'status');
+          return voters.some(({ id, state }) => id === 'c' && state !== 'voting');
+        });
+      }
+      await mesh.tell('a', 'release');
+      await mesh.until('b holds', async () => (await mesh.tell('b', 'look')).held === 1);
+    },
+  },
   loses('is stopped', (mesh) => mesh.stop('a')),
   loses('is cut off', (mesh) => mesh.network.silence(around('a'))),
   loses('cannot send', (mesh) => mesh.network.silence((from) => from === 'a')),
