@@ -478,7 +478,7 @@ export interface PeerOptions {
    *
    * - The whole mesh is starting (a cold start).
    * - The mesh has only one or two voters, or uses a unanimous quorum.
-   * - The voter crashed while holding or waiting for a lock, so its old process cannot respond.
+   * - The voter crashed while holding a lock, so its old process cannot respond.
    *
    * Do not rely on `members: false` for access control. When you change the set of voters, a new
    * voter runs as a member until the mesh has added it, and a removed voter runs as a member until

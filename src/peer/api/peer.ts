@@ -481,8 +481,7 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * set of voters. It does not wait for DNS or your function to list new instances. The wait
    * usually takes milliseconds, but takes longer in the following cases:
    *
-   * - An instance has just crashed while holding or waiting for a lock. The peer waits for that
-   *   instance's locks and requests to expire.
+   * - An instance has just crashed while holding a lock. The peer waits for that lock to expire.
    * - Two new instances join a mesh that has only one instance. The new instances wait until one of
    *   them has been running for one lease period. Single-host mode does not have this delay.
    * - A peer that is about to become a voter is paused or unreachable. After two lease periods,
