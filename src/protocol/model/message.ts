@@ -153,7 +153,7 @@ export interface Refuse {
 export interface Queued {
   readonly type: 'queued';
   readonly round: RoundNumber;
-  /** Number of conflicting rounds ahead. In a long queue, it also counts the rounds behind. */
+  /** Number of conflicting rounds ahead. In a long queue, it is an estimate. */
   readonly ahead: number;
   /** The holders ahead. One with a `heldForMs` of 0 may still be waiting (rule 5.12). */
   readonly holders: readonly Holder[];

@@ -2,13 +2,16 @@
 
 import type { TimeMs } from '../model/ids.ts';
 import type { Holder, Queued } from '../model/message.ts';
-import { queueOf } from '../queue/queue.ts';
+import { type Place, queueOf } from '../queue/queue.ts';
 import { conflictsAhead } from './conflicts.ts';
 import type { Entry } from './entry.ts';
 
 /** Maximum number of holders listed in a reply, and of entries searched to find them. */
 const holdersMax = 8;
 const searchMax = 16;
+
+/** Maximum number of positions to walk, because thousands of waiters may time out together. */
+const walkMax = 1_000;
 
 /** Counts the conflicting entries ahead, and lists the committed ones. */
 export function queueAhead(entry: Entry, now: TimeMs): Pick<Queued, 'ahead' | 'holders'> {
@@ -30,11 +33,22 @@ export function nextHolder(entry: Entry): readonly Holder[] {
   return first ? [{ peer: first.peer, heldForMs: 0 }] : [];
 }
 
-/** Estimates the number of entries ahead from the longest queue, which avoids a traversal. */
+/** Estimates the number of entries ahead from the entry's positions, regardless of lock modes. */
 function estimateAhead(entry: Entry): number {
   let ahead = 0;
   for (let place = entry.place; place !== null; place = place.sibling) {
-    ahead = Math.max(ahead, queueOf(place).size - 1);
+    ahead = Math.max(ahead, positionOf(place));
   }
   return ahead;
+}
+
+/** Counts from the nearer end of the queue. If both ends are far away, returns an upper bound. */
+function positionOf(place: Place<Entry>): number {
+  let { next, previous } = place;
+  let steps = 0;
+  for (; next !== null && previous !== null && steps < walkMax; steps += 1) {
+    next = next.next;
+    previous = previous.previous;
+  }
+  return previous === null ? steps : queueOf(place).size - 1 - steps;
 }

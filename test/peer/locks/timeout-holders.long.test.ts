@@ -65,3 +65,26 @@ test('a member far back in a fast queue names no former holder', async () => {
     expect(error.ahead).toBe(20);
   });
 });
+
+test('a member that is busy at its deadline still names the holder', async () => {
+  await runSim({ nodes }, async (sim) => {
+    const caller = sim.node('f');
+    await sim.node('d').peer.acquire('x');
+    const call = caller.peer.acquire('x', { timeout: 1_000 }).catch((error) => error);
+    await sim.sleep(900);
+    caller.pause(400);
+    expect((await call).holders).toMatchObject([{ peer: 'd' }]);
+  });
+});
+
+test.each(['a', 'f'])('the error on %s does not count later requests as ahead', async (id) => {
+  await runSim({ nodes }, async (sim) => {
+    const read = () => sim.node('d').peer.acquire('x', { mode: 'shared' });
+    await Promise.all(Array.from({ length: 20 }, read));
+    const { peer } = sim.node(id);
+    const call = peer.acquire('x', { timeout: 1_000 }).catch((error) => error);
+    await sim.sleep(100);
+    for (let count = 0; count < 50; count += 1) read().catch(() => {});
+    expect((await call).ahead).toBe(20);
+  });
+});
