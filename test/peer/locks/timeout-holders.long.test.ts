@@ -57,9 +57,11 @@ test('a member far back in a fast queue names no former holder', async () => {
       void peer.withLock('x', work).catch(() => {});
       await sim.sleep(20);
     }
+    // Outlast the clock skew, so that this request is the last in the queue.
+    await sim.sleep(500);
     const error = await sim
       .node('f')
-      .peer.acquire('x', { timeout: 1_550 })
+      .peer.acquire('x', { timeout: 1_050 })
       .catch((each) => each);
     expect(error.holders.map(({ peer }) => peer)).toEqual([holder]);
     expect(error.ahead).toBe(20);
