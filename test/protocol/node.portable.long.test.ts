@@ -58,8 +58,11 @@ describe('Node', () => {
     const node = new Node(options, at(1));
     node.step(acquire(1, 'x'), at(1));
     node.step({ ...acquire(2, 'x'), timeoutMs: 100 }, at(2));
-    expect(node.nextWake()).toBe(102);
     expect(node.step({ type: 'wake' }, at(50))).toEqual([]);
+    // The last refresh (rule 5.12) is due first.
+    expect(node.nextWake()).toBe(92);
+    expect(node.step({ type: 'wake' }, at(95))).toEqual([]);
+    expect(node.nextWake()).toBe(102);
     expect(types(node.step({ type: 'wake' }, at(5_000)))).toEqual(['failed']);
     expect(node.step({ type: 'wake' }, at(5_000))).toEqual([]);
   });

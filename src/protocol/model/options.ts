@@ -66,8 +66,7 @@ export interface NodeOptions extends MeshOptions {
   readonly resultPrefix?: string;
   /**
    * @internal Makes the voter ignore rules 4.12 and 6.9, as voters before 0.7.0 do. Tests use it to
-   * check coordinators against the conditional votes of those voters. Unlike them, it also votes
-   * behind a round that is about to yield.
+   * check coordinators against the conditional votes of those voters.
    */
   readonly votesEarly?: boolean;
 }

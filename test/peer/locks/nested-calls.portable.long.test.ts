@@ -25,7 +25,8 @@ async function readWithin<T>(inner: (peer: Peer, outer: Lock) => T, id: 'a' | 'm
   await mesh.world.settle();
   const writer = mesh.b.acquire('x');
   writer.catch(() => {});
-  await mesh.world.settle();
+  // Within the same millisecond, a member's ticket could precede the writer's.
+  await mesh.world.advance(1);
   begin.open();
   await mesh.world.settle();
   return { ...mesh, end, outer, writer, result: result as T };

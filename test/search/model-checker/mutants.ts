@@ -60,7 +60,10 @@ export const mutants: readonly Mutant[] = [
     prelude: ['cut ab', 'propose 1', 'settle bcd', 'acquire 1', 'settle cd'],
     islands: 'ab',
   }),
-  mutant('joint-grant-without-old-voters', 'is lost', { ...oneToOne, claims: claimsOf('ab') }),
+  mutant('joint-grant-without-old-voters', 'but was lapsed', {
+    ...oneToOne,
+    claims: claimsOf('ab'),
+  }),
   mutant('joint-grant-without-new-voters', 'is lost', { ...oneToOne, claims: claimsOf('ab') }),
   mutant('joint-lock-without-old-voters', twoHolders, {
     ...oneToOne,

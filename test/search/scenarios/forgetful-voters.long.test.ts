@@ -166,7 +166,7 @@ simTest(
 
     // e requests x and votes for itself. Once c has expired a's session, c votes for e too.
     const second = ask(sim, 'e', 'x');
-    const voted = await sim.at('vote delivered', { node: 'e', with: 'c', nth: 2 });
+    const voted = await sim.at('vote delivered', { node: 'e', with: 'c' });
     expect(voted.at - lastHeardByC).toBeGreaterThan(sim.mesh.lease - 10);
     expect(sim.effects['leases expired']).toBe(1);
 
