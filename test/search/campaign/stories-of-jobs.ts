@@ -69,6 +69,7 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
         for (let left = 3; left > 0; left -= 1) {
           const point = random.pick(['write sent', 'record delivered'] as const);
           const first = sim.node((await sim.at(point, { nth: random.between(1, 12) })).node);
+          if (point === 'write sent' && left > 1) await deliverWrites(run, first);
           const copying = Promise.race([sim.at('copy sent'), run.pass(2)]);
           crash(run, first);
           const second = await copying;
@@ -150,7 +151,7 @@ export const storiesOfJobs: Readonly<Record<string, Story>> = {
         await run.pass(1.2, 1.3);
         const node = sim.node((await sim.at('write sent', { nth: random.between(1, 6) })).node);
         if (isOrderly) await node.stop();
-        else node.crash({ network: 'reset' });
+        else await deliverWrites(run, node).then(() => node.crash({ network: 'reset' }));
         await run.pass(1, 1.1);
       });
       jobs.judge();
@@ -385,4 +386,10 @@ async function underFaults(run: Run, act: () => Promise<void>): Promise<void> {
   await during(run, jobs.add(named, { overlap: random.chance(0.7) }), act);
   await jobs.repeat(random.pick(sim.nodes));
   jobs.judge();
+}
+
+/** Lets a node's writes reach the voters, while the node receives no response. */
+async function deliverWrites(run: Run, node: SimNode): Promise<void> {
+  for (const other of run.sim.nodes) stall(run, other, [node], 0.02);
+  await run.pass(0.005, 0.005);
 }
