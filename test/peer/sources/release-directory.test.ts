@@ -25,6 +25,11 @@ test.skipIf(isWindows).each([
   ['app2', 'app3/locks', true],
   ['v1', 'current/locks', true],
   ['app-20270101', 'current/locks', true],
+  ['deploys/a3f9c2e', 'current/locks', true],
+  ['deploys/a3f9c2e', 'deploys/7be01d4/locks', true],
+  ['app_a3f9c2e_prod', 'current/locks', true],
+  ['deploys/a3f9c2e', 'deploys/shared/locks', false],
+  ['feedback', 'current/locks', false],
   ['source', 'current/locks', false],
 ])('if current points to %s, %s causes a warning: %s', (target, directory, warns) => {
   const root = temporaryFolder();
