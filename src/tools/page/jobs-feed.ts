@@ -89,10 +89,11 @@ export class JobsFeed {
 }
 
 function describeRow(job: ListedJob, at: number): JobRow {
-  if (!hasRun(job)) return { ...jobCells(job, at), health: null, isOverdue: job.overdue === true };
+  if (!hasRun(job))
+    return { ...jobCells(job, at), health: null, isOverdue: job.overdue === true, isWorker: false };
   const current = job.retrying ? 'warning' : healthOf[job.outcome];
   const health = job.failedBefore ? 'bad' : current;
-  return { ...jobCells(job, at), health, isOverdue: job.overdue };
+  return { ...jobCells(job, at), health, isOverdue: job.overdue, isWorker: job.worker === true };
 }
 
 const healthOf: Readonly<Record<JobReport['outcome'], Health | null>> = {

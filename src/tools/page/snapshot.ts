@@ -43,6 +43,7 @@ export interface JobRow extends JobCells {
   /** Health of the last run; `null` while it is running, and before the first run. */
   readonly health: Health | null;
   readonly isOverdue: boolean;
+  readonly isWorker: boolean;
 }
 
 /** The part of a snapshot that is the same for all tabs. */

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { showJob } from '../../../src/tools/cli/jobs.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
+import { JobsFeed } from '../../../src/tools/page/jobs-feed.ts';
 import { observedMesh } from '../../support/observed-mesh.ts';
 import { untilAborted } from '../../support/waiting.ts';
 
@@ -104,4 +105,19 @@ test('a truncated list counts each worker once', async () => {
   }
   await world.advance(5_000);
   expect(await world.run(observePeer(a).jobs({ limit: 1 }))).toMatchObject({ total: 3 });
+});
+
+test('healthy workers follow the schedules, and the dashboard labels them', async () => {
+  const { world, a, m } = await setUp();
+  for (let index = 0; index < 24; index += 1) m.singleton(`inbox:${index}`, untilAborted, always);
+  await world.run(a.schedule('payroll', '0 3 * * *', () => {}).run(), 100);
+  const report = await world.run(observePeer(a).jobs({ limit: 1 }));
+  expect(report).toMatchObject({ jobs: [{ name: 'payroll' }], total: 25 });
+  const feed = new JobsFeed(observePeer(a));
+  await world.run(feed.refresh());
+  const { rows } = await feed.card('');
+  expect(rows.slice(0, 2)).toMatchObject([
+    { name: 'payroll', isWorker: false },
+    { name: 'inbox:0', isWorker: true },
+  ]);
 });

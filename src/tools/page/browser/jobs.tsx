@@ -49,6 +49,12 @@ function Row(row: JobRow) {
       <tr>
         <th scope="row">
           <code>{name}</code>
+          {row.isWorker && (
+            <>
+              {' '}
+              <span class="tag">worker</span>
+            </>
+          )}
         </th>
         <td class="state">
           {health ? <Sign health={health} /> : <span class="sign runs" />} {outcome}
