@@ -249,6 +249,17 @@ function methodsOf(model) {
   return ownMembers(model).filter((member) => member.kindOf(kinds) && /^\w/.test(member.name));
 }
 
+/** Turns a function property with an example into a method, because a field shows no example. */
+function showAsMethod(property) {
+  const [signature] = property.type?.declaration?.signatures ?? [];
+  if (!signature || !property.comment?.getTag('@example')) return;
+  const { comment, name } = property;
+  comment.blockTags.unshift(...(signature.comment?.blockTags ?? []));
+  Object.assign(signature, { comment, name, parent: property });
+  const method = { kind: Kind.Method, signatures: [signature] };
+  Object.assign(property, method, { comment: undefined, type: undefined });
+}
+
 function listItem(text) {
   return `- ${text.replaceAll(/\n(?=.)/g, '\n  ')}`;
 }
@@ -276,6 +287,7 @@ async function write(fresh) {
   for (const each of project.getReflectionsByKind(Kind.Parameter)) {
     if (each.name === '__namedParameters') each.name = 'options';
   }
+  for (const each of project.getReflectionsByKind(Kind.Property)) showAsMethod(each);
   for (const each of [...project.getChildByName(['lockmesh/protocol']).children]) {
     if (!documentedProtocolExports.includes(each.name)) project.removeReflection(each);
   }

@@ -31,6 +31,18 @@ test('TypeScript blocks compile', () => {
   expect(typeErrors(inLanguage('ts'), snippetNames)).toEqual([]);
 });
 
+test('the bound functions of a lock are properties, which a mock can implement with this', () => {
+  const code = `
+    export const mock: Pick<import('lockmesh').Lock, 'held' | 'release' | 'throwIfLost'> = {
+      held: true,
+      async release() { this.throwIfLost(); },
+      throwIfLost() { if (!this.held) throw new Error('lost'); },
+    };`;
+  expect(typeErrors([{ path: 'mock', line: 1, language: 'ts', code }], '')).toEqual([]);
+  // The unbound-method rule of typescript-eslint reports method signatures.
+  expect(textOf('src/peer/api/lock.ts')).not.toMatch(/^ {2}(release|throwIfLost)\(/m);
+});
+
 test('shell blocks name scripts and files that exist', () => {
   const { scripts } = JSON.parse(textOf('package.json'));
   const missing = inLanguage('sh').flatMap(({ code, path }) => {
