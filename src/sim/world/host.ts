@@ -47,6 +47,7 @@ export interface HostSetup {
 
 /** The parts of the simulated world that a host uses. */
 interface HostWorld {
+  readonly earlyVoterShare: number;
   readonly kernel: Kernel;
   readonly network: Network;
   readonly effects: Effects;

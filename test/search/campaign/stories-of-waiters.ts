@@ -42,14 +42,14 @@ function waiterDisconnects(mesh: Partial<PlanMesh>): Story {
       }
       await run.pass(0.05);
       let isServed = false;
-      useOnce(follow, next).then(() => {
+      const serving = useOnce(follow, next).then(() => {
         isServed = true;
-      }, run.fail);
+      });
       await run.pass(0.05);
       disconnect(run, waiter);
       await run.pass(0.05);
       await held.release();
-      await run.pass(0.1);
+      await Promise.race([serving, run.pass(0.1)]);
       run.check('liveness', isServed, `The disconnected waiter ${waiter.id} delays ${next.id}`);
       // Let the waiter's calls finish, because the ending counts unknown rounds as leaks.
       run.sim.heal();
