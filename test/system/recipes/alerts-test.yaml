@@ -377,6 +377,10 @@ tests:
         values: '7+15x20 stale'
       - series: lockmesh_job_consecutive_failures{peer="a",job_name="outbox"}
         values: '_x15 7+15x3 stale'
+      - series: lockmesh_worker_failures_total{peer="a",job_name="inbox"}
+        values: '7+15x20 307+0x9'
+      - series: lockmesh_worker_failures_total{peer="a",job_name="outbox"}
+        values: '0+0x14 7+15x3 52+0x11'
     alert_rule_test:
       - alertname: LockmeshJobFailed
         eval_time: 23m
@@ -390,10 +394,10 @@ tests:
         exp_alerts:
           - exp_labels: { job_name: inbox, severity: warning }
             exp_annotations:
-              summary: The worker inbox has failed 277 times in a row.
+              summary: The worker inbox keeps failing.
               description: Run npx lockmesh jobs NAME for the error.
       - alertname: LockmeshWorkerFailing
-        eval_time: 22m
+        eval_time: 26m
 
   # A job that has failed is removed, and misses its run at minute 30.
   - interval: 1m

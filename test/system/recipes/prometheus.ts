@@ -89,7 +89,7 @@ export function underPrometheus(): Promise<void> {
     const voters = votersOf(recipes, ports);
     // Only a peer with discover has the time of a bootstrap, which one alert rule needs.
     writeServer(recipes, 'discover', metrics);
-    recipes.write('discover.mjs', recipes.read('discover.mjs') + troubledJobs);
+    recipes.write('discover.mjs', recipes.read('discover.mjs') + troubledJobs + failingWorker);
     const folder = join(recipes.folder, 'locks');
     recipes.start(['discover.mjs'], { HOST: host, PORT: `${http}`, LOCKMESH_DISCOVER: folder });
     const targets = [...voters.map(({ target }) => target), `${host}:${metrics}`];
