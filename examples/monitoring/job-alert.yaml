@@ -1,7 +1,7 @@
 # An alert for a single job whose schedule does not suit LockmeshJobStopped in alerts.yaml. Base the
 # threshold on the longest gap in the schedule. This job runs Monday to Friday, so its longest gap
 # is 72 hours. A peer.schedule() job needs this rule only to detect a run that was missed during a
-# full shutdown.
+# full shutdown of more than a day.
 #
 # Prometheus remembers the last run even if all peers stop. Note that the rule also fires before the
 # job's first run. To exclude the job from LockmeshJobStopped, add {job_name!="payroll"} to

@@ -433,3 +433,23 @@ tests:
         eval_time: 40m
       - alertname: LockmeshJobNotScheduled
         eval_time: 24h
+
+  # All instances are down from minute 19 to 22. The job report was due at 20, and digest ran at 17.
+  - interval: 1m
+    input_series:
+      - series: lockmesh_job_next_timestamp_seconds{peer="a",job_name="report"}
+        values: '1200+0x18 stale _x2 4800+0x15'
+      - series: lockmesh_job_next_timestamp_seconds{peer="a",job_name="digest"}
+        values: '1020+0x17 4620 stale _x2 4620+0x15'
+      - series: lockmesh_job_last_start_timestamp_seconds{peer="a",job_name="digest"}
+        values: '_x18 1020 stale'
+    alert_rule_test:
+      - alertname: LockmeshJobMissed
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: { job_name: report, severity: warning }
+            exp_annotations:
+              summary: The job report has missed a run.
+              description: Check whether the work was done, and otherwise call job.run().
+      - alertname: LockmeshJobMissed
+        eval_time: 33m
