@@ -90,3 +90,17 @@ test.each(['a', 'f'])('the error on %s does not count later requests as ahead', 
     expect((await call).ahead).toBe(20);
   });
 });
+
+test('a member that waits for one of several permits names a current holder', async () => {
+  await runSim({ nodes }, async (sim) => {
+    const [first, hung, caller] = [...'def'].map((id) => sim.node(id).peer.semaphore('x', 2));
+    const permits = await Promise.all([first.acquire(), first.acquire()]);
+    const waiting = Promise.all([hung.acquire(), hung.acquire()]);
+    await sim.sleep(500);
+    const call = caller.acquire({ timeout: 5_000 }).catch((error) => error);
+    await sim.sleep(500);
+    for (const permit of permits) await permit.release();
+    await waiting;
+    expect((await call).holders).toMatchObject([{ peer: 'e' }]);
+  });
+});
