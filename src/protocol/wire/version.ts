@@ -28,7 +28,7 @@ export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 3 });
  *
  * - 4: on a grant, each voter that has not voted receives a committed PREPARE (rule 5.2). A claim
  *   that is resubmitted after failing with a minority of votes waits for a quorum (rule 13.15).
- * - 5: a voter casts no first vote behind a different process's round (rule 4.2), and removes a
+ * - 5: a voter casts no first vote behind a different process's round (rule 4.12), and removes a
  *   disconnected peer's unranked entries (rule 6.9).
  */
 export const coreVersion = 5;
