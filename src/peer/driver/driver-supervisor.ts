@@ -73,7 +73,7 @@ export class DriverSupervisor {
   }
 
   /** Sends the queued messages, and closes all links and the port. Never rejects. */
-  close(): Promise<void> {
+  close(beforePortCloses: () => Promise<void> | undefined): Promise<void> {
     this.#closing ??= this.#starting.then(async () => {
       const { options, port, runtime } = this.#context;
       this.driver.close();
@@ -82,6 +82,7 @@ export class DriverSupervisor {
       // as an exited process (rule 13.2).
       if (options.discovery === null) await port.close();
       await port.drain(runtime);
+      await beforePortCloses();
       await port.close();
     });
     return this.#closing;

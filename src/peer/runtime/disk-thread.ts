@@ -10,7 +10,7 @@ import { Table } from '../../protocol/collections/table.ts';
 import { runOutside } from './node-runtime.ts';
 import { isNode } from './other-runtimes.ts';
 
-type Method = 'appendFile' | 'mkdir' | 'readdir' | 'readFile' | 'rmdir' | 'unlink';
+type Method = 'appendFile' | 'mkdir' | 'readdir' | 'readFile' | 'rename' | 'rmdir' | 'unlink';
 
 interface Call {
   readonly method: Method;

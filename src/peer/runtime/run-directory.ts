@@ -1,8 +1,8 @@
 /** Stores saved job runs in a directory on disk, without blocking the event loop. */
 
-import { fdatasync } from 'node:fs';
+import { existsSync, fdatasync, readdirSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
-import { join, sep } from 'node:path';
+import { dirname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
 import { codeOf } from '../api/words.ts';
 import { DiskThread } from './disk-thread.ts';
@@ -14,13 +14,38 @@ import type { Directory } from './runtime.ts';
  */
 let lastFlush: Promise<unknown> = Promise.resolve();
 
+/** Matches a socket file, also under its temporary name. */
+const peerFile = /^[\da-f]{10}\./;
+
 export class RunDirectory implements Directory {
   readonly path: string;
+  readonly initialStamp: string | null;
   readonly #disk = new DiskThread();
 
   /** @param parent the value of `discover` */
   constructor(parent: string) {
     this.path = join(parent, 'runs');
+    this.initialStamp = this.stamp();
+  }
+
+  /** Like `stamp`, this is synchronous, so that a peer without jobs needs no thread. */
+  exists(): boolean {
+    try {
+      return existsSync(this.path);
+    } catch {
+      return false; // denied by a permission model
+    }
+  }
+
+  /** Uses the change time, because unlike the modification time, no backup tool can restore it. */
+  stamp(): string | null {
+    const parent = dirname(this.path);
+    try {
+      if (!this.exists() || readdirSync(parent).some((name) => peerFile.test(name))) return null;
+      return statSync(parent, { bigint: true }).ctimeNs.toString();
+    } catch {
+      return null;
+    }
   }
 
   async list(name: string): Promise<readonly string[]> {
@@ -62,6 +87,10 @@ export class RunDirectory implements Directory {
     });
     lastFlush = flushing.catch(() => {});
     return flushing;
+  }
+
+  rename(from: string, to: string): Promise<void> {
+    return this.#disk.call('rename', this.#pathOf(from), this.#pathOf(to));
   }
 
   remove(name: string): Promise<void> {

@@ -13,7 +13,7 @@ import { type Container, SimPod } from './pods.ts';
 import { Stream } from './random.ts';
 import { RunFiles } from './run-files.ts';
 import type { Actor } from './schedule.ts';
-import { SocketDirectory } from './socket-directory.ts';
+import { SocketDirectory, SocketFiles } from './socket-directory.ts';
 
 export interface DiscoverySetting {
   readonly source: 'dns' | 'cluster-ip' | 'folder' | 'kubernetes';
@@ -104,8 +104,7 @@ export class Discovery {
   readonly #pending = new Set<Instance>();
   /** The instances that the platform currently lists. Caches may lag behind. */
   readonly #listed = new Set<Instance>();
-  /** The socket files in the discovery directory, with the process that listens on each. */
-  readonly #files = new Map<string, Actor>();
+  readonly #files = new SocketFiles();
   /** The instance on each machine. */
   readonly #instances = new Map<string, Instance>();
   /** When the port of each instance's latest process becomes free. */
@@ -116,7 +115,7 @@ export class Discovery {
   #serial = 0;
 
   constructor(world: DiscoveryWorld, setting: DiscoverySetting) {
-    this.runFiles = new RunFiles(world.kernel);
+    this.runFiles = new RunFiles(world.kernel, this.#files);
     this.#world = world;
     this.#setting = setting;
     this.#random = Stream.of(world.seed, 'discovery');

@@ -6,8 +6,9 @@
 import type { Directory } from '../../peer/runtime/runtime.ts';
 import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
+import type { SocketFiles } from './socket-directory.ts';
 
-export type FileCall = 'list' | 'read' | 'create' | 'write' | 'flush' | 'remove';
+export type FileCall = 'list' | 'read' | 'create' | 'write' | 'flush' | 'rename' | 'remove';
 
 const callUs = 20;
 const flushUs = 5_000;
@@ -18,9 +19,11 @@ export class RunFiles {
   /** Called when a process starts a file operation, which takes effect after a short delay. */
   onCall: (actor: Actor, call: FileCall, name: string) => void = () => {};
   readonly #kernel: Kernel;
+  readonly #sockets: SocketFiles;
 
-  constructor(kernel: Kernel) {
+  constructor(kernel: Kernel, sockets: SocketFiles) {
     this.#kernel = kernel;
+    this.#sockets = sockets;
   }
 
   /** Returns the `Directory` through which one process accesses the files. */
@@ -29,8 +32,13 @@ export class RunFiles {
       this.onCall(actor, call, name);
       return this.#later(actor, call, () => act(this.#locate(name)));
     };
+    const exists = (): boolean => this.contents.size > 0;
+    const stamp = (): string | null => (exists() ? this.#sockets.stamp : null);
     return {
       path: 'runs',
+      initialStamp: stamp(),
+      exists,
+      stamp,
       list: (name) =>
         later('list', name, ({ files }) => [...(name ? files : this.contents).keys()]),
       read: (name) => later('read', name, read),
@@ -44,6 +52,11 @@ export class RunFiles {
         });
       },
       flush: (name) => later('flush', name, (place) => void read(place)),
+      rename: (from, to) =>
+        later('rename', from, (place) => {
+          place.files.set(this.#locate(to).file, read(place));
+          place.files.delete(place.file);
+        }),
       remove: (name) => later('remove', name, ({ file, files }) => void files.delete(file)),
       removeDirectory: (name) =>
         later('remove', name, ({ files }) => {

@@ -4,18 +4,32 @@ import type { Transport } from '../../peer/runtime/transport.ts';
 import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
 
+/** The process that listens or listened on each socket file. All processes share this map. */
+export class SocketFiles extends Map<string, Actor> {
+  #changes = 0;
+
+  /** Stands in for the directory's change time; `null` unless the directory is empty. */
+  get stamp(): string | null {
+    return this.size === 0 ? `${this.#changes}` : null;
+  }
+
+  override set(file: string, process: Actor): this {
+    this.#changes += 1;
+    return super.set(file, process);
+  }
+}
+
 /**
  * One process's view of the discovery directory. A killed process leaves its socket file behind,
  * and that file refuses connections.
  */
 export class SocketDirectory {
-  /** The process that listens or listened on each file. All processes share this map. */
-  readonly #files: Map<string, Actor>;
+  readonly #files: SocketFiles;
   readonly #kernel: Kernel;
   /** When each file first refused a connection from this process. */
   readonly #refusedUs = new Map<string, number>();
 
-  constructor(files: Map<string, Actor>, kernel: Kernel) {
+  constructor(files: SocketFiles, kernel: Kernel) {
     this.#files = files;
     this.#kernel = kernel;
   }

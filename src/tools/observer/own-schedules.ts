@@ -1,6 +1,7 @@
 /** Lists a peer's registered schedules from memory, without acquiring locks or reading files. */
 
 import { createHash } from 'node:crypto';
+import { listedName } from '../../peer/jobs/records/record-names.ts';
 import type { Span } from '../../peer/jobs/schedules/timetable.ts';
 import {
   isAmount,
@@ -20,7 +21,6 @@ import {
   isOverdue,
   keepsRun,
   type ListedRun,
-  listedName,
   matcherOf,
   mostUrgent,
   withinBytes,

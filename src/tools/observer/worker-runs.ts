@@ -3,10 +3,11 @@
  * from the instance that runs it (rule 15.28).
  */
 
+import { listedName } from '../../peer/jobs/records/record-names.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import type { Selection } from './questions.ts';
 import type { JobReport } from './report.ts';
-import { type ListedRun, listedName, matcherOf, withinBytes } from './voter-runs.ts';
+import { type ListedRun, matcherOf, withinBytes } from './voter-runs.ts';
 
 export function listWorkers({ options, workers }: PeerParts, selection: Selection): ListedRun[] {
   const isWanted = matcherOf(selection);

@@ -14,7 +14,7 @@ const deciding: Purpose = {
 };
 
 /** The purpose of each kind of lock. `last` is omitted, because the last-run record has no lock. */
-const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
+const purposes: Readonly<Record<Exclude<RecordKind, 'last' | 'next'>, Purpose>> = {
   job: deciding,
   fire: deciding,
   run: {

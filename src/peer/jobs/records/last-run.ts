@@ -66,6 +66,8 @@ export interface LastRun {
   readonly hasExtraAttempt?: boolean | undefined;
   /** The last other due time that succeeded or used up its retries (rule 15.18). */
   readonly priorFire?: number | undefined;
+  /** The latest due time after this run that was reported as missed (rule 15.31). */
+  readonly missed?: number | undefined;
 }
 
 export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
@@ -100,4 +102,5 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
   isRestored: orAbsent(isFlag),
   hasExtraAttempt: orAbsent(isFlag),
   priorFire: orAbsent(isAmount),
+  missed: orAbsent(isAmount),
 });

@@ -7,12 +7,13 @@ import { nameBytesMax } from '../../../protocol/model/resources.ts';
  * - `job`: a job's recent runs, and the lock under which a call reads them.
  * - `fire`: the same, for one occurrence with a string ID.
  * - `last`: a job's last run (rule 15.7).
+ * - `next`: the due time of a schedule that has never run (rule 15.29).
  * - `run`: the lock that a peer holds while it runs untimed occurrences, or one string ID
  *   (rule 15.2). This kind is also used for the lock of a single run with `maxHold`.
  * - `running`: the job-wide lock of a job with `overlap: false`.
  * - `once`: the result and the lock of `runOnce`.
  */
-export type RecordKind = 'job' | 'fire' | 'last' | 'run' | 'running' | 'once';
+export type RecordKind = 'job' | 'fire' | 'last' | 'next' | 'run' | 'running' | 'once';
 
 /**
  * Length of a truncated name, in UTF-16 units. Even at 3 bytes per unit, it leaves room for the
@@ -33,4 +34,9 @@ export function recordName(kind: RecordKind | 'times', name: string): string {
   if (Buffer.byteLength(whole) <= nameBytesMax) return whole;
   const hash = createHash('sha256').update(name).digest('base64url');
   return `${prefixOf(kind)}${name.slice(0, shortenedMax).toWellFormed()}#${hash}`;
+}
+
+/** Returns the name under which a job is listed. Very long names are shortened, as in records. */
+export function listedName(name: string): string {
+  return recordName('last', name).slice(prefixOf('last').length);
 }

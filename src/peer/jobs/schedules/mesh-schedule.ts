@@ -17,9 +17,9 @@ import { wait } from '../../runtime/wait.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { whileOverdue } from './overdue.ts';
 import { ScheduleRecord } from './schedule-record.ts';
-import { type ManualRun, ScheduleRunner, type Sleep } from './schedule-runner.ts';
+import { ScheduleRunner, type Sleep } from './schedule-runner.ts';
 import { blockedWarning, waitingWarning } from './schedule-warnings.ts';
-import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
+import type { ManualRun, ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 import type { Span } from './timetable.ts';
 
 /** Maximum sleep. Timers stop during a suspension, and the wall clock may jump (rule 15.18). */
@@ -27,6 +27,9 @@ const sleepMsMax = 10_000;
 
 /** The delay after a mesh error. */
 const blockedMs = 1_000;
+
+/** Maximum time that a job with `maxHold` waits for the disk thread to start. */
+const diskStartMsMax = 1_000;
 
 const never = Number.POSITIVE_INFINITY;
 
@@ -103,12 +106,9 @@ export class MeshSchedule implements RunnableSchedule {
 
   async #loop(): Promise<void> {
     const { runtime, warner } = this.#context;
-    const { catchUpMs, retries, timetable } = this.#job;
-    const until = timetable(this.#calledAt).next;
-    // A due time that precedes `schedule()` can run only with `catchUp` or `retries` (rule 15.16).
-    const needsLock = (catchUpMs ?? 0) > 0 || retries > 0;
-    if (!needsLock) void this.#preload();
-    let sleep: Sleep = { ms: needsLock ? 0 : never, until };
+    const { timetable } = this.#job;
+    // The first step looks for a run that was missed or interrupted (rule 15.16).
+    let sleep: Sleep = { ms: this.#startDisk(), until: timetable(this.#calledAt).next };
     while (!this.#stop.signal.aborted) {
       try {
         await this.#sleep(sleep);
@@ -122,9 +122,12 @@ export class MeshSchedule implements RunnableSchedule {
     }
   }
 
-  async #preload(): Promise<void> {
-    // An unreadable file is reread under the lock, because a save may be in progress.
-    if (await this.#record.file?.preload()) this.#wake?.();
+  /** @returns how long the first step waits, so as not to spend `maxHold` on starting a thread */
+  #startDisk(): number {
+    const starting = this.#context.savedRuns?.start();
+    if (starting === undefined || this.#job.maxHoldMs === never) return 0;
+    void starting.then(() => this.#wake?.());
+    return diskStartMsMax;
   }
 
   async #runManually(): Promise<void> {

@@ -36,6 +36,8 @@ export interface Situation {
   readonly isManual: boolean;
   /** Whether the job's file still shows a running attempt, because its outcome was not saved. */
   readonly isUnsaved: boolean;
+  /** Whether the run for `due` was expected, and has provably not started (rule 15.29). */
+  readonly isOwed: boolean;
 }
 
 type Instance = Pick<Situation, 'calledAt' | 'policy'>;
@@ -75,11 +77,11 @@ const headStartMs = 500;
  */
 const freeInterruptionsMax = 5;
 
-/** Default `catchUp` with `retries`, so that a restart does not lose a run (rule 15.16). */
-const graceMs = 600_000;
+/** Default `catchUp`, so that a restart does not lose a run (rule 15.16). */
+export const graceMs = 600_000;
 
 /** Minimum interval for rechecking a run that was due before `schedule()` was called. */
-const recheckMsMin = 10_000;
+export const recheckMsMin = 10_000;
 
 /** How far in the future a recorded due time may be, and still count as ordinary clock skew. */
 const skewMsMax = 10_000;
@@ -117,16 +119,16 @@ function retryStep(situation: Situation, last: Attempt): Step | null {
 }
 
 function firstStep(situation: Situation, last: LastRun | null): Step {
-  const { calledAt, due, now, policy } = situation;
+  const { calledAt, due, isOwed, now, policy } = situation;
   // A run under a wrong clock has replaced this due time's record. A due time that is not late
   // still runs, because it may have been the earlier clock that was wrong (rule 15.18).
   if (situation.last?.priorFire === due && now > due + skewMsMax) return untilNext;
   const { catchUpMs, retries } = policy;
   // A deploy at 5:00 that moves a job from 3:00 to 4:00 has missed nothing (rule 15.16).
   const wasExpected = (last?.next ?? due) <= due;
-  // The default `catchUp` applies only if the record has an attempt. Without one, the job may be
-  // new or may have already run.
-  const lateMsMax = catchUpMs ?? (retries > 0 && isAttempt(last) ? graceMs : 0);
+  // Without proof, the run may have started without being saved. That is acceptable with `retries`,
+  // unless there is no earlier attempt: the job may then be new.
+  const lateMsMax = catchUpMs ?? (isOwed || (retries > 0 && isAttempt(last)) ? graceMs : 0);
   const mayStart = due > calledAt || (wasExpected && calledAt - due < lateMsMax);
   if (mayStart) return firstAttempt(due, retries);
   if (retries === 0) return untilNext;
@@ -227,6 +229,6 @@ function isAttempt(run: LastRun | null): run is Attempt {
   return run?.attempt !== undefined;
 }
 
-function dueOf({ fire, startedAt }: LastRun): number {
+export function dueOf({ fire, startedAt }: LastRun): number {
   return typeof fire === 'number' ? fire : startedAt;
 }

@@ -75,16 +75,6 @@ export class RunFile {
       : null;
   }
 
-  /** Loads `saved` for monitoring, without the lock. @returns whether a file was unreadable */
-  async preload(): Promise<boolean> {
-    const { life, pacer } = this.#context;
-    await pacer.admit('claim');
-    if (life.state !== 'open') return false;
-    const { latest, unreadable } = await pacer.onDisk(this.#savedRuns.read(this.#hash));
-    this.saved ??= latest?.run ?? null;
-    return unreadable !== null;
-  }
-
   /** Reads the file, or reports it as unreadable if that takes too long. Never rejects. */
   async read(lock: HeldLock): Promise<RunLog> {
     await this.#runBriefly(() => this.#read(lock));
@@ -207,6 +197,7 @@ function isSameState(one: LastRun | null, other: LastRun | null): boolean {
   return (
     isSameAttempt(one, other) &&
     one?.end?.outcome === other?.end?.outcome &&
-    one?.next === other?.next
+    one?.next === other?.next &&
+    one?.missed === other?.missed
   );
 }

@@ -33,7 +33,7 @@ const unlockedLengthMax = 65_536;
 const unflushedMax = 100;
 
 /** How long a job must be overdue to count as removed. */
-const removedAfterMs = 35 * dayMs;
+export const removedAfterMs: number = 35 * dayMs;
 
 /** Error codes that do not indicate a damaged file. */
 const transientCodes: readonly unknown[] = ['EBUSY', 'EMFILE', 'ENFILE', 'ENOMEM', 'ETIMEDOUT'];
@@ -71,11 +71,18 @@ export class SavedRuns {
   #isFlushing = false;
   #unswept: string[] = [];
   #listedAt = Number.NEGATIVE_INFINITY;
+  #starting: Promise<unknown> | undefined;
 
   constructor(context: PeerContext, directory: Directory, pacer: JobPacer) {
     this.#pacer = pacer;
     this.#context = context;
     this.#directory = directory;
+  }
+
+  /** Resolves after a first call to the disk, which starts its thread. Never rejects. */
+  start(): Promise<unknown> {
+    this.#starting ??= this.read(this.hashOf(''));
+    return this.#starting;
   }
 
   hashOf(job: string): string {

@@ -13,6 +13,7 @@ import { describeFailure, errorMax } from '../records/describe-failure.ts';
 import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { isWritable } from '../records/record-access.ts';
+import { MissedRuns } from './missed-runs.ts';
 import {
   type Attempt,
   type AttemptStep,
@@ -30,27 +31,11 @@ import {
   failedWarning,
   hungWarning,
   interruptedError,
-  missedWarning,
   noHistoryWarning,
   overlapWarning,
   postponedWarning,
 } from './schedule-warnings.ts';
-import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
-
-/** A call of `job.run()`. */
-export interface ManualRun {
-  /** The work's result. Set once the work has settled or has lost its lock. */
-  result?: Promise<unknown>;
-}
-
-/** The context of one step, for which the job's lock is held. */
-export interface StepContext {
-  readonly lock: HeldLock;
-  /** Aborts when the schedule stops. */
-  readonly stop: AbortSignal;
-  readonly calledAt: number;
-  readonly manual: ManualRun | null;
-}
+import type { ScheduleContext, ScheduledJob, StepContext } from './scheduled-job.ts';
 
 /** The schedule takes its next step after `ms`, or at the due time `until` if that is earlier. */
 export interface Sleep {
@@ -67,6 +52,7 @@ export class ScheduleRunner {
   readonly #context: ScheduleContext;
   readonly #job: ScheduledJob;
   readonly #record: ScheduleRecord;
+  readonly #missed: MissedRuns;
   /** This instance's last attempt, while its outcome may be missing from the record. */
   #unrecorded: Attempt | null = null;
   /** Warns if the last aborted attempt still runs. A manual run can start before it is due. */
@@ -76,14 +62,17 @@ export class ScheduleRunner {
     this.#context = context;
     this.#job = job;
     this.#record = record;
+    this.#missed = new MissedRuns(context, job);
   }
 
   async step(stepContext: StepContext): Promise<Sleep> {
-    const { pacer, runtime, warner } = this.#context;
+    const { history, pacer, runtime, warner } = this.#context;
     const { calledAt, lock, manual, stop } = stepContext;
     await pacer.admit('read');
     stop.throwIfAborted();
+    history.note?.load();
     const { ageMs, last, readAgainMs } = await this.#record.read(lock, stop);
+    await this.#missed.read(stepContext, last);
     stop.throwIfAborted();
     const now = runtime.wall();
     const { due, next: until } = this.#job.timetable(now);
@@ -99,16 +88,20 @@ export class ScheduleRunner {
       prefersOthers: this.#prefersOthers(last),
       isManual: manual !== null,
       isUnsaved: this.#record.file?.saved?.end === null,
+      isOwed: due <= calledAt && this.#missed.isOwed(last, due),
     });
     switch (step.type) {
       case 'backoff':
       case 'sleep': {
         // A write would restart a backoff, and the retry updates `next` anyway.
-        const run = step.type === 'sleep' ? withNext(last, until) : last;
+        const { againMs, run } =
+          step.type === 'sleep'
+            ? await this.#missed.review(stepContext, withNext(last, until), { due, next: until })
+            : { againMs: never, run: last };
         // The run may be missing from the file, if a peer before 0.4.0 ran it or the disk was full.
         await this.#record.file?.save(lock, run);
         if (run !== last) await this.#record.write(lock, run);
-        return { ms: Math.min(step.ms, this.#record.file?.saveAgainMs ?? never), until };
+        return { ms: Math.min(step.ms, againMs, this.#record.file?.saveAgainMs ?? never), until };
       }
       case 'postponed':
         warner.warnSeldom(postponedWarning(step.by), 'postponed');
@@ -159,12 +152,12 @@ export class ScheduleRunner {
 
   /** Records an attempt and then runs it, so that a crash cannot hide the attempt (rule 15.14). */
   async #attempt(stepContext: StepContext, last: LastRun | null, run: Attempt): Promise<Attempt> {
-    const { lock, manual, stop } = stepContext;
+    const { lock, stop } = stepContext;
     await this.#record.write(lock, run);
     if (!stop.aborted) await this.#record.file?.save(lock, run);
     // This must be the last wait. The saves of many jobs can finish in one turn (rule 15.24).
     await this.#context.pacer.admit('work');
-    if (run.attempt === 1 && manual === null) this.#reportDelay(stepContext, last, run);
+    if (run.attempt === 1 && !stop.aborted) this.#reportDelay(stepContext, last, run);
     if (stop.aborted) {
       // Undo the write, so that a different instance can make this attempt (rule 15.17).
       await this.#record.file?.save(lock, last);
@@ -272,21 +265,14 @@ export class ScheduleRunner {
     return describeFailure(error, errorMax);
   }
 
-  #reportDelay({ calledAt }: StepContext, last: LastRun | null, run: Attempt): void {
-    const { mesh, options, runtime, savedRuns, warner } = this.#context;
-    const { name, timetable } = this.#job;
+  #reportDelay({ calledAt, manual }: StepContext, last: LastRun | null, run: Attempt): void {
+    const { mesh, options, savedRuns, warner } = this.#context;
     const { fire: due, startedAt } = run;
-    const expected = last?.next ?? due;
-    // The last run may have had a different cron expression.
-    const missed = expected < due ? timetable(expected - 1).next : due;
-    if (last !== null && missed < due) {
-      warner.warnSeldom(missedWarning(name, missed, due), name);
-      const wasRunning = last.startedAt + (last.end?.afterMs ?? 0) > missed;
-      runtime.meter?.onOccurrence(name, wasRunning ? 'overlap' : 'too-old');
-    } else if (due > calledAt && startedAt - due > mesh.options.leaseMs) {
+    if (this.#missed.reportSkipped(last, due) || manual !== null) return;
+    if (due > calledAt && startedAt - due > mesh.options.leaseMs) {
       warner.warnSeldom(delayedWarning(run));
     } else if (last === null && due <= calledAt && savedRuns === null && !options.isAlone) {
-      warner.warn(noHistoryWarning(run));
+      if (this.#job.catchUpMs !== null) warner.warn(noHistoryWarning(run));
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Builds the warnings and errors about schedules. */
 
 import type { PeerWarning } from '../../api/events.ts';
-import { describeMs, describeNames, messageOf } from '../../api/words.ts';
+import { describeList, describeMs, describeNames, messageOf } from '../../api/words.ts';
 import { dateOf, isoOf } from '../../runtime/iso-time.ts';
 import { describeFailure } from '../records/describe-failure.ts';
 import type { Attempt } from './next-step.ts';
@@ -11,6 +11,14 @@ interface AttemptsAllowed {
   readonly now: number;
   readonly afterRestart: number;
 }
+
+export interface DueRun {
+  readonly job: string;
+  readonly due: number;
+}
+
+/** Maximum number of jobs that one warning names. */
+const listedMax = 100;
 
 /** Maximum length of an error message that a warning quotes. */
 const quotedMax = 1_000;
@@ -50,6 +58,27 @@ export function missedWarning(job: string, first: number, due: number): PeerWarn
     'had not finished, or no instance was able to run the job. If this keeps happening, speed up ' +
     'the job or schedule it less often.';
   return { type: 'job-skipped', message, job, due: dateOf(first) };
+}
+
+export function unstartedWarning(job: string, first: number, due: number): PeerWarning {
+  const runs = first < due ? `runs scheduled from ${isoOf(first)} to` : 'run scheduled for';
+  const message =
+    `Job ${describeNames([job])} has no record of the ${runs} ${isoOf(due)}, and is waiting for ` +
+    'its next due time. Check whether the work was done, and otherwise call job.run(). See ' +
+    'docs/jobs.md#missed-runs.';
+  return { type: 'job-skipped', message, job, due: dateOf(first) };
+}
+
+export function doubtfulWarning(runs: readonly DueRun[]): PeerWarning {
+  const describe = ({ due, job }: DueRun): string => `${describeNames([job])} at ${isoOf(due)}`;
+  const listed = runs.slice(0, listedMax).map(describe);
+  if (runs.length > listedMax) listed.push(`${runs.length - listedMax} more`);
+  const message =
+    'Runs that were due just before this start may have been missed, and there is no job history ' +
+    `to tell: ${describeList(listed)}. Unless a job is new, check whether its work was done, and ` +
+    'otherwise call job.run(). See docs/jobs.md#missed-runs.';
+  const only = runs.length === 1 ? runs[0] : undefined;
+  return { type: 'job-skipped', message, ...(only && { job: only.job, due: dateOf(only.due) }) };
 }
 
 export function delayedWarning(run: Attempt): PeerWarning {

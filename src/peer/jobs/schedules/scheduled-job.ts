@@ -2,9 +2,12 @@
 
 import type { Table } from '../../../protocol/collections/table.ts';
 import type { ScheduledRun } from '../../api/schedule.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
 import type { JobContext } from '../records/record-access.ts';
+import type { DoubtfulRuns } from './doubtful-runs.ts';
 import type { JobPacer } from './job-pacer.ts';
 import type { RunPolicy } from './next-step.ts';
+import type { RunHistory } from './run-history.ts';
 import type { SavedRuns } from './saved-runs.ts';
 import type { Timetable } from './timetable.ts';
 
@@ -16,12 +19,31 @@ export interface ScheduledJob extends RunPolicy {
   /** The expression and time zone, for comparing the schedules of two peers. */
   readonly timing: string;
   readonly maxHoldMs: number;
+  /** When the application first stopped this job on this peer, or `Infinity`. */
+  readonly stoppedAt: number;
 }
 
 export interface ScheduleContext extends JobContext {
   readonly pacer: JobPacer;
+  readonly history: RunHistory;
+  readonly doubtfulRuns: DoubtfulRuns;
   /** `null` unless the peer is in single-host mode. */
   readonly savedRuns: SavedRuns | null;
   /** The files that have a pending save, by job hash. Their schedules may have stopped. */
   readonly unsaved: Table<string, { finish(): Promise<void>; saveWithinDrain(): void }>;
+}
+
+/** A call of `job.run()`. */
+export interface ManualRun {
+  /** The work's result. Set once the work has settled or has lost its lock. */
+  result?: Promise<unknown>;
+}
+
+/** The context of one step, for which the job's lock is held. */
+export interface StepContext {
+  readonly lock: HeldLock;
+  /** Aborts when the schedule stops. */
+  readonly stop: AbortSignal;
+  readonly calledAt: number;
+  readonly manual: ManualRun | null;
 }

@@ -11,9 +11,11 @@ import { isAmount } from '../../options/shapes.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { JobContext } from '../records/record-access.ts';
 import { ambiguityOf, dayAmbiguityOf } from './cron-dialects.ts';
+import { DoubtfulRuns } from './doubtful-runs.ts';
 import { JobPacer } from './job-pacer.ts';
 import { MeshSchedule } from './mesh-schedule.ts';
 import { defaultRetryDelayMs } from './next-step.ts';
+import { RunHistory } from './run-history.ts';
 import { SavedRuns } from './saved-runs.ts';
 import { unsavedAtCloseWarning } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
@@ -28,7 +30,10 @@ const finishMs = 5_000;
 
 const timetablesMax = 1_000;
 
+const stoppedJobsMax = 20_000;
+
 export class Schedules {
+  readonly history: RunHistory;
   readonly #context: ScheduleContext;
   readonly #byName = new Map<string, MeshSchedule>();
   /**
@@ -36,6 +41,8 @@ export class Schedules {
    * croner takes longer than a run.
    */
   readonly #timetables = new Table<string, Timetable>();
+  /** When each job was stopped. A run that is due while its job is stopped stays skipped. */
+  readonly #stoppedAt = new Table<string, number>();
 
   constructor(context: JobContext) {
     const { runtime } = context;
@@ -43,7 +50,10 @@ export class Schedules {
     const savedRuns = runtime.runDirectory
       ? new SavedRuns(context, runtime.runDirectory, pacer)
       : null;
-    this.#context = { ...context, pacer, savedRuns, unsaved: new Table() };
+    const history = new RunHistory(context);
+    const doubtfulRuns = new DoubtfulRuns(context);
+    this.history = history;
+    this.#context = { ...context, doubtfulRuns, history, pacer, savedRuns, unsaved: new Table() };
   }
 
   /** Returns the schedules that have not been stopped. */
@@ -66,6 +76,7 @@ export class Schedules {
       maxHoldMs: maxHoldOf(maxHold, act),
       retries: retriesOf(retries),
       retryDelayMs: retryDelayOf(retryDelay),
+      stoppedAt: this.#stoppedAt.get(name) ?? Infinity,
     };
     const { life } = this.#context;
     const cannot = `Cannot ${act} ${describeNames([name])}`;
@@ -77,7 +88,7 @@ export class Schedules {
           'before each reload',
       );
     }
-    const schedule = new MeshSchedule(this.#context, job, () => this.#byName.delete(name));
+    const schedule = new MeshSchedule(this.#context, job, () => this.#onStop(job));
     this.#byName.set(name, schedule);
     this.#warnIfAmbiguous(name, when);
     return schedule;
@@ -87,6 +98,7 @@ export class Schedules {
   close(): void {
     for (const schedule of this.#byName.values()) void schedule.stop();
     for (const file of this.#context.unsaved.values()) file.saveWithinDrain();
+    this.#context.doubtfulRuns.flush();
   }
 
   get hasUnsavedRuns(): boolean {
@@ -100,6 +112,13 @@ export class Schedules {
     const ms = Math.max(0, finishMs - life.drainMs);
     await wait({ runtime, ms }, (resolve) => void saving.then(resolve));
     if (unsaved.size > 0) warner.warn(unsavedAtCloseWarning(unsaved.size));
+  }
+
+  #onStop({ name, stoppedAt }: ScheduledJob): void {
+    this.#byName.delete(name);
+    // Keep the first stop, so that a second reload does not start what the first has skipped.
+    this.#stoppedAt.set(name, Math.min(stoppedAt, this.#context.runtime.wall()));
+    this.#stoppedAt.keepNewest(stoppedJobsMax);
   }
 
   #warnIfAmbiguous(job: string, when: string | number): void {

@@ -1,0 +1,151 @@
+/** Finds the due times of one schedule that have not started, and reports each once (rule 15.31). */
+
+import { OverloadedError } from '../../api/errors.ts';
+import type { HeldLock } from '../../locks/held-lock.ts';
+import type { LastRun } from '../records/last-run.ts';
+import { keptMs } from '../records/record-access.ts';
+import { listedName, recordName } from '../records/record-names.ts';
+import { dayMs } from '../singletons/job-record.ts';
+import { dueOf, graceMs, recheckMsMin } from './next-step.ts';
+import { missedWarning, unstartedWarning } from './schedule-warnings.ts';
+import type { ScheduleContext, ScheduledJob, StepContext } from './scheduled-job.ts';
+import { type Expectation, mergeExpectations } from './shutdown-note-format.ts';
+import type { Span } from './timetable.ts';
+
+/** Delay before the next step while the shutdown note may still appear. */
+const noteAgainMs = 1_000;
+
+/** How long the voters can be relied on to keep a record as history (rule 14.9). */
+const historyMs = 32 * dayMs;
+
+interface Review {
+  /** The last run, updated if a missed run was reported. */
+  readonly run: LastRun | null;
+  readonly againMs: number;
+}
+
+export class MissedRuns {
+  readonly #context: ScheduleContext;
+  readonly #job: ScheduledJob;
+  /** The voters' expectation of the job's first run; `undefined` until it has been read. */
+  #first: Expectation | undefined;
+  /** When a missed run may be reported, on the monotonic clock. */
+  #reportAt: number | undefined;
+  /** The last due time that this instance has reported, even if it failed to record that. */
+  #reported: number | undefined;
+
+  constructor(context: ScheduleContext, job: ScheduledJob) {
+    this.#context = context;
+    this.#job = job;
+  }
+
+  /** Reads the expected first run, if the job has no attempt yet. */
+  async read({ calledAt, lock, stop }: StepContext, last: LastRun | null): Promise<void> {
+    const { options, records, runtime } = this.#context;
+    const { name, timetable } = this.#job;
+    if (last?.next !== undefined) this.#first = {};
+    else if (this.#first === undefined || timetable(runtime.wall()).due <= calledAt) {
+      if (options.isAlone) return;
+      const read = await records.read(lock, recordName('next', name), stop).catch(ignoreIfFull);
+      this.#first = JSON.parse(read?.record?.value ?? '{}');
+    }
+  }
+
+  /** Returns whether the run was expected, and has provably not started (rule 15.29). */
+  isOwed(last: LastRun | null, due: number): boolean {
+    const { name, stoppedAt } = this.#job;
+    if (due >= stoppedAt || due < this.#firstUnaccounted(last)) return false;
+    return this.#context.history.covers(name, due);
+  }
+
+  /** Reports the runs that an attempt for `due` skips. @returns whether there are any */
+  reportSkipped(last: LastRun | null, due: number): boolean {
+    const { runtime, warner } = this.#context;
+    const { name } = this.#job;
+    const first = this.#firstMissed(last, due);
+    this.#first = {};
+    if (first >= due) return false;
+    warner.warnSeldom(missedWarning(name, first, due), name);
+    const wasRunning = last !== null && last.startedAt + (last.end?.afterMs ?? 0) > first;
+    runtime.meter?.onOccurrence(name, wasRunning ? 'overlap' : 'too-old');
+    return true;
+  }
+
+  /** Accounts for the latest due time in a step that starts no attempt. */
+  async review({ calledAt, lock }: StepContext, last: LastRun | null, span: Span): Promise<Review> {
+    const { history, runtime } = this.#context;
+    const { due, next } = span;
+    const hasAttempt = last?.next !== undefined;
+    const isMissed = this.#firstUnaccounted(last) <= due && last?.priorFire !== due;
+    let againMs = Infinity;
+    if (isMissed || (last === null && this.#isDoubtful(span, calledAt))) {
+      // Wait first, because an older instance may be about to start the run.
+      this.#reportAt ??= runtime.monotonic() + recheckMsMin;
+      againMs = this.#reportAt - runtime.monotonic();
+    }
+    if (history.note?.isPending && (isMissed || !hasAttempt)) againMs = noteAgainMs;
+    if (againMs > 0) {
+      if (!hasAttempt) await this.#expectFirst(lock, { next });
+      return { run: last, againMs };
+    }
+    this.#report(last, due);
+    if (hasAttempt) return { run: { ...last, missed: due }, againMs: Infinity };
+    await this.#expectFirst(lock, { next, missed: due });
+    return { run: last, againMs: Infinity };
+  }
+
+  /** Returns whether a job without any history was due just before a cold start. */
+  #isDoubtful({ due, next }: Span, calledAt: number): boolean {
+    // A frequent job is due before every start, and soon runs again.
+    if (calledAt - due >= graceMs || next - due <= graceMs) return false;
+    return this.#expectation(null).missed !== due && this.#context.history.mayHaveForgotten(due);
+  }
+
+  #report(last: LastRun | null, due: number): void {
+    const { doubtfulRuns, runtime, warner } = this.#context;
+    const { name } = this.#job;
+    if (this.#reported === due) return;
+    this.#reported = due;
+    const first = this.#firstMissed(last, due);
+    if (first > due) return doubtfulRuns.add({ job: name, due });
+    warner.warn(unstartedWarning(name, first, due));
+    runtime.meter?.onOccurrence(name, 'too-old');
+  }
+
+  #firstMissed(last: LastRun | null, due: number): number {
+    const time = this.#firstUnaccounted(last);
+    // The last run may have had a different cron expression.
+    return time < due ? this.#job.timetable(time - 1).next : time;
+  }
+
+  /** Returns the time from which due runs have neither started nor been reported. */
+  #firstUnaccounted(last: LastRun | null): number {
+    const { missed = 0, next = Infinity } = this.#expectation(last);
+    return Math.max(next, missed + 1, last === null ? 0 : dueOf(last) + 1);
+  }
+
+  #expectation(last: LastRun | null): Expectation {
+    if (last?.next !== undefined) return last;
+    const noted = this.#context.history.note?.content?.jobs.get(listedName(this.#job.name));
+    return mergeExpectations(this.#first, noted);
+  }
+
+  /** Records the first due time, so that this instance's successor can tell that it was missed. */
+  async #expectFirst(lock: HeldLock, own: Expectation & Pick<Span, 'next'>): Promise<void> {
+    const { options, records, runtime } = this.#context;
+    const first = mergeExpectations(this.#first, own);
+    if (first.next === this.#first?.next && first.missed === this.#first?.missed) return;
+    // As history, the record takes no space from the runs of other jobs.
+    const neededMs = own.next - runtime.wall() + dayMs;
+    const keepMs = neededMs > historyMs ? keptMs(neededMs) : 0;
+    const content = { value: JSON.stringify(first), keepMs, isHistory: true };
+    const name = recordName('next', this.#job.name);
+    if (!options.isAlone) await records.writeThroughClose(lock, name, content).catch(ignoreIfFull);
+    this.#first = first;
+  }
+}
+
+/** A job must not wait for space that only its expected first run needs. */
+function ignoreIfFull(error: unknown): undefined {
+  if (!(error instanceof OverloadedError)) throw error;
+}

@@ -1,0 +1,61 @@
+/** Knows for which due times a missing record proves that the run has not started (rule 15.29). */
+
+import type { BootstrappedMesh } from '../../../protocol/discovery/report.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import { listedName } from '../records/record-names.ts';
+import { ShutdownNote } from './shutdown-note.ts';
+import type { NoteContent } from './shutdown-note-format.ts';
+
+export class RunHistory {
+  /** `null` unless the peer is in single-host mode. */
+  readonly note: ShutdownNote | null;
+  readonly #context: PeerContext;
+  readonly #startedAt: number;
+  /** When the mesh formed. Fixed voters do not know, but have no record from before that. */
+  #formedAt: number;
+  /** When this peer last found that the voters may have lost records. */
+  #lostAt = -Infinity;
+
+  constructor(context: PeerContext) {
+    const { options, runtime } = context;
+    const directory = options.discovery && runtime.runDirectory;
+    this.note = directory ? new ShutdownNote(context, directory) : null;
+    this.#context = context;
+    this.#startedAt = runtime.wall();
+    this.#formedAt = options.discovery || options.isAlone ? Infinity : -Infinity;
+  }
+
+  /** @param mesh `null` if the peer has resigned */
+  onMesh(mesh: BootstrappedMesh | null): void {
+    this.#formedAt = mesh?.foundedAt ?? Infinity;
+    if (mesh !== null) this.note?.onMesh(mesh);
+  }
+
+  onRecordsLost(): void {
+    this.#lostAt = Math.ceil(this.#context.runtime.wall());
+  }
+
+  /** Returns whether the voters would have a record of this run if it had started. */
+  covers(job: string, due: number): boolean {
+    const note = this.note?.content ?? null;
+    const started = note?.jobs.get(listedName(job))?.started ?? -Infinity;
+    return due > Math.max(this.#completeSince(note), started);
+  }
+
+  /** Returns whether a cold start may have erased the history of this due time. */
+  mayHaveForgotten(due: number): boolean {
+    const { discovery, isAlone } = this.#context.options;
+    if (discovery === null) return !isAlone && due < this.#startedAt;
+    return due <= this.#completeSince(this.note?.content ?? null);
+  }
+
+  /** Passes the history on to the next mesh, if this peer is one of the last voters on its host. */
+  writeNote(): Promise<void> | undefined {
+    if (this.#formedAt === Infinity || this.#context.life.failure !== undefined) return;
+    return this.note?.write((inherited) => this.#completeSince(inherited));
+  }
+
+  #completeSince(note: NoteContent | null): number {
+    return Math.max(note?.since ?? this.#formedAt, this.#lostAt);
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Tells the next mesh on this host which runs have started. The saved runs cannot, because a run
+ * whose save failed looks like a missed one. Only the very next mesh may use the note, so it is
+ * passed on by renaming. Any error leaves the next mesh without a note, which is safe (rule 15.30).
+ *
+ *     OLD_MESH.closed ──last peer──▶ STAMP.sealed ──first peer──▶ MESH.claimed ──▶ MESH.open
+ */
+
+import type { BootstrappedMesh } from '../../../protocol/discovery/report.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import type { Directory } from '../../runtime/runtime.ts';
+import { wait } from '../../runtime/wait.ts';
+import { prefixOf } from '../records/record-names.ts';
+import { formatLine, type NoteContent, parseLines, withRecords } from './shutdown-note-format.ts';
+
+const notes = 'notes';
+
+/** Maximum time that a closing peer waits for the disk, to write the note or to seal it. */
+const diskMsMax = 1_000;
+
+/** Maximum time that jobs wait for a different peer to claim the note. */
+const claimMsMax = 10_000;
+
+interface Reading {
+  readonly giveUpAt: number;
+  /** `undefined` while the note may still appear. */
+  content?: NoteContent | null | undefined;
+  isBusy: boolean;
+}
+
+export class ShutdownNote {
+  readonly #context: PeerContext;
+  readonly #directory: Directory;
+  /** Identifies the last mesh that this peer was in. */
+  #meshId: string | null = null;
+  #claiming: Promise<void> | undefined;
+  #reading: Reading | null = null;
+  #isDiskStalled = false;
+
+  constructor(context: PeerContext, directory: Directory) {
+    this.#context = context;
+    this.#directory = directory;
+  }
+
+  /** What the previous mesh left to the current one. Call `load` first. */
+  get content(): NoteContent | null {
+    return this.#reading?.content ?? null;
+  }
+
+  get isPending(): boolean {
+    const reading = this.#reading;
+    if (reading === null || reading.content !== undefined) return false;
+    return this.#context.runtime.monotonic() < reading.giveUpAt;
+  }
+
+  /** Claims the note even if this peer has no jobs, because only the first peer to start can. */
+  onMesh({ foundedAt, state }: BootstrappedMesh): void {
+    const meshId = `${foundedAt}-${state.origin}`;
+    if (meshId !== this.#meshId) this.#reading = null;
+    this.#meshId = meshId;
+    this.#claiming ??= this.#claim(meshId).catch(ignore);
+  }
+
+  /** Looks for the note in the background, unless the result is already known. */
+  load(): void {
+    const now = this.#context.runtime.monotonic();
+    this.#reading ??= { giveUpAt: now + claimMsMax, isBusy: false };
+    const reading = this.#reading;
+    if (reading.isBusy || !this.isPending) return;
+    reading.isBusy = true;
+    void this.#read().then((content) => Object.assign(reading, { content, isBusy: false }));
+  }
+
+  /**
+   * Adds this voter's records to the note. Call it after the core has closed, so that the records
+   * are final, and before the socket file is removed, so that no peer can seal the note too early.
+   *
+   * @param completeSince returns the time since which the records and the inherited note list
+   * every started run
+   */
+  write(completeSince: (inherited: NoteContent | null) => number): Promise<void> | undefined {
+    const { core, mesh, options, runtime } = this.#context;
+    const { configuration, epoch, target } = mesh.state;
+    // During a configuration change, the target's voters may continue without this one.
+    if (target !== null || !configuration.voters.includes(options.id)) return;
+    const { records } = core.driver.node;
+    const isFirstRun = (name: string): boolean => name.startsWith(prefixOf('next'));
+    if (!this.#directory.exists() && !records.names().some(isFirstRun)) return;
+    const { quorum } = configuration;
+    const author = { mesh: options.mesh.name, voter: options.id, epoch, quorum };
+    return this.#runBriefly(async () => {
+      await this.#claiming;
+      const note = this.content ?? (await this.#read()) ?? null;
+      const inherited = { since: completeSince(note), jobs: note?.jobs ?? new Map() };
+      const line = formatLine(author, withRecords(inherited, records.all(), runtime.wall()));
+      await this.#directory.createDirectory(notes);
+      await this.#removeOlderNotes();
+      await this.#directory.append(`${notes}/${this.#meshId}.closed`, line);
+    });
+  }
+
+  /** Binds the note to the directory's present state, if this peer's socket file was the last. */
+  seal(): Promise<void> | undefined {
+    const stamp = this.#directory.stamp();
+    if (stamp === null || this.#meshId === null || this.#isDiskStalled) return;
+    return this.#runBriefly(() => this.#rename(`${this.#meshId}.closed`, `${stamp}.sealed`));
+  }
+
+  async #claim(meshId: string): Promise<void> {
+    const { initialStamp } = this.#directory;
+    if (initialStamp === null) return;
+    const name = `${meshId}.claimed`;
+    await this.#rename(`${initialStamp}.sealed`, name);
+    // A power failure could undo both the rename and a run's save, so mark the note durably.
+    await this.#directory.append(`${notes}/${name}`, meshId);
+    await this.#directory.flush(`${notes}/${name}`);
+    await this.#rename(name, `${meshId}.open`);
+  }
+
+  /** Resolves with `undefined` if the note may still appear. Never rejects. */
+  async #read(): Promise<Reading['content']> {
+    const meshId = this.#meshId;
+    try {
+      const names = await this.#directory.list(notes);
+      if (!names.includes(`${meshId}.open`)) {
+        return names.some((name) => /\.(sealed|claimed)$/.test(name)) ? undefined : null;
+      }
+      const lines = (await this.#directory.read(`${notes}/${meshId}.open`)).split('\n');
+      return lines.pop() === meshId ? parseLines(lines, this.#context.options.mesh.name) : null;
+    } catch {
+      return undefined;
+    }
+  }
+
+  async #removeOlderNotes(): Promise<void> {
+    for (const name of await this.#directory.list(notes)) {
+      if (name.startsWith(`${this.#meshId}.`)) continue;
+      await this.#directory.remove(`${notes}/${name}`).catch(ignore);
+    }
+  }
+
+  #rename(from: string, to: string): Promise<void> {
+    return this.#directory.rename(`${notes}/${from}`, `${notes}/${to}`);
+  }
+
+  async #runBriefly(task: () => Promise<void>): Promise<void> {
+    const running = task().catch(ignore);
+    const limit = { runtime: this.#context.runtime, ms: diskMsMax };
+    const isDone = await wait<boolean>(limit, (resolve) => void running.then(() => resolve(true)));
+    this.#isDiskStalled = isDone !== true;
+  }
+}
+
+function ignore(): void {}
