@@ -23,6 +23,8 @@ export interface RunEnd {
   readonly error?: string | undefined;
   /** Set if a full shutdown interrupted the attempt. `afterMs` is then 0. */
   readonly isDurationUnknown?: boolean | undefined;
+  /** Whether the attempt's process seems to have crashed (rule 15.32). */
+  readonly isCrash?: boolean | undefined;
 }
 
 export interface JobHealth {
@@ -80,6 +82,7 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
       afterMs: isAmount,
       error: orAbsent(isText),
       isDurationUnknown: orAbsent(isFlag),
+      isCrash: orAbsent(isFlag),
     }),
   ),
   lock: isText,

@@ -158,8 +158,9 @@ export class MeshSchedule implements RunnableSchedule {
   }
 
   /** Sleeps until the next step is due. Rejects when the schedule stops. */
-  async #sleep({ ms, until }: Sleep): Promise<void> {
-    const { runtime } = this.#context;
+  async #sleep({ awaitsTurn, ms, until }: Sleep): Promise<void> {
+    const { crashRetries, runtime } = this.#context;
+    if (awaitsTurn) crashRetries.enqueue(this.name, () => this.#wake?.());
     let deadline = runtime.monotonic() + ms;
     for (let wakeAt = until; ; ) {
       const now = runtime.wall();

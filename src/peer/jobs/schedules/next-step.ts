@@ -2,6 +2,7 @@
 
 import type { LastRun } from '../records/last-run.ts';
 import { aheadMsMax } from '../singletons/occurrence.ts';
+import type { CrashRetry } from './crash-retries.ts';
 
 /** The last run, as a schedule writes it. */
 export interface Attempt extends LastRun {
@@ -49,6 +50,8 @@ export interface AttemptStep {
   readonly retries: number;
   readonly interruptions: number;
   readonly hasExtraAttempt?: boolean;
+  /** Set for an automatic retry after a crash. */
+  readonly afterCrash?: CrashRetry;
 }
 
 export type Step =
@@ -111,11 +114,21 @@ function retryStep(situation: Situation, last: Attempt): Step | null {
   // Retries outlast a change of the cron expression, until the recorded `next` (rule 15.15).
   const isCurrent = last.fire === due || (last.fire <= now && now < last.next);
   if (!isCurrent || last.end?.outcome !== 'failed') return null;
-  if (last.attempt >= attemptsAllowed(last, situation)) return null;
+  const attemptsLeft = attemptsAllowed(last, situation) - last.attempt;
+  if (attemptsLeft <= 0) return null;
   // If attempts cannot be counted on disk, a retry after a crash could loop forever (rule 15.20).
   if (last.isRestored && situation.isUnsaved) return { type: 'sleep', ms: recheckMsMin };
   const ms = backoffMs(last, policy.retryDelayMs) + (prefersOthers ? headStartMs : 0) - ageMs;
-  return ms > 0 ? { type: 'backoff', ms } : attemptAfter(situation, last, policy.retries);
+  if (ms > 0) return { type: 'backoff', ms };
+  const step = attemptAfter(situation, last, policy.retries);
+  if (situation.isManual || !mayHaveCrashed(last)) return step;
+  // Few crashes repeat, so the first retry need not run alone unless it is the last (rule 15.32).
+  return { ...step, afterCrash: last.attempt === 1 && attemptsLeft > 1 ? 'shared' : 'exclusive' };
+}
+
+/** A crash handler may call `close()`, so many interruptions also indicate a crash. */
+export function mayHaveCrashed({ end, interruptions = 0 }: LastRun): boolean {
+  return end?.isCrash === true || interruptions >= freeInterruptionsMax;
 }
 
 function firstStep(situation: Situation, last: LastRun | null): Step {

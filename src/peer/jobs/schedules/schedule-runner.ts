@@ -13,6 +13,7 @@ import { describeFailure, errorMax } from '../records/describe-failure.ts';
 import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { isWritable } from '../records/record-access.ts';
+import { crashWaitMsMax } from './crash-retries.ts';
 import { MissedRuns } from './missed-runs.ts';
 import {
   type Attempt,
@@ -41,6 +42,8 @@ import type { ScheduleContext, ScheduledJob, StepContext } from './scheduled-job
 export interface Sleep {
   readonly ms: number;
   readonly until: number;
+  /** Whether the sleep also ends when `CrashRetries` can admit the job. */
+  readonly awaitsTurn?: boolean;
 }
 
 const never = Number.POSITIVE_INFINITY;
@@ -57,6 +60,8 @@ export class ScheduleRunner {
   #unrecorded: Attempt | null = null;
   /** Warns if the last aborted attempt still runs. A manual run can start before it is due. */
   #onAttempt: (() => void) | null = null;
+  /** The last failed attempt whose retry had to wait, and when that wait times out. */
+  #turn: { readonly after: LastRun | null; readonly deadline: number } | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob, record: ScheduleRecord) {
     this.#context = context;
@@ -66,7 +71,7 @@ export class ScheduleRunner {
   }
 
   async step(stepContext: StepContext): Promise<Sleep> {
-    const { history, pacer, runtime, warner } = this.#context;
+    const { crashRetries, history, pacer, runtime, warner } = this.#context;
     const { calledAt, lock, manual, stop } = stepContext;
     await pacer.admit('read');
     stop.throwIfAborted();
@@ -110,8 +115,14 @@ export class ScheduleRunner {
         await this.#recordEnd(lock, this.#withEnd(stepContext, step.of, ageMs));
         return { ms: 0, until };
       case 'attempt': {
+        const { afterCrash } = step;
+        if (afterCrash && !crashRetries.admits(afterCrash)) {
+          const ms = this.#turnMsMax(last, Math.min(until, last?.next ?? until) - now);
+          if (ms > 0) return { ms, until, awaitsTurn: true };
+        }
         const run = this.#createAttempt(step, last, now);
-        const { end } = await this.#attempt(stepContext, last, run);
+        const attempt = (): Promise<Attempt> => this.#attempt(stepContext, last, run);
+        const { end } = await (afterCrash ? crashRetries.run(afterCrash, attempt) : attempt());
         return {
           ms: end?.outcome === 'failed' ? 0 : (this.#record.file?.saveAgainMs ?? never),
           until,
@@ -120,6 +131,15 @@ export class ScheduleRunner {
       default:
         return unreachable(step);
     }
+  }
+
+  /** Returns how much longer a retry may wait for its turn. It must start before the next run. */
+  #turnMsMax(last: LastRun | null, untilNextMs: number): number {
+    const now = this.#context.runtime.monotonic();
+    if (this.#turn === null || !isSameAttempt(this.#turn.after, last)) {
+      this.#turn = { after: last, deadline: now + Math.min(crashWaitMsMax, untilNextMs / 2) };
+    }
+    return this.#turn.deadline - now;
   }
 
   #prefersOthers(last: LastRun | null): boolean {
@@ -237,11 +257,15 @@ export class ScheduleRunner {
       return each?.end && isSameAttempt(each, run);
     });
     if (known) return known;
-    const cause = interruptedError(run.peer, this.#job.maxHoldMs < never);
+    const { maxHoldMs } = this.#job;
+    const cause = interruptedError(run.peer, maxHoldMs < never);
     const error = this.#reportFailure(stepContext, run, cause);
     // The age of a restored attempt includes the downtime.
     const duration = run.isRestored ? { afterMs: 0, isDurationUnknown: true } : { afterMs: ageMs };
-    return { ...run, end: { outcome: 'failed', ...duration, error } };
+    // A peer that is still linked has more likely exceeded `maxHold`.
+    const link = this.#context.core.driver.linkStatus().find(({ peer }) => peer === run.peer);
+    const isCrash = maxHoldMs === never || link?.state !== 'up';
+    return { ...run, end: { outcome: 'failed', ...duration, error, isCrash } };
   }
 
   /** Records the outcome, in the file first, because all voters may be closing (rule 15.20). */

@@ -4,6 +4,7 @@ import type { Table } from '../../../protocol/collections/table.ts';
 import type { ScheduledRun } from '../../api/schedule.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import type { JobContext } from '../records/record-access.ts';
+import type { CrashRetries } from './crash-retries.ts';
 import type { DoubtfulRuns } from './doubtful-runs.ts';
 import type { JobPacer } from './job-pacer.ts';
 import type { RunPolicy } from './next-step.ts';
@@ -25,6 +26,7 @@ export interface ScheduledJob extends RunPolicy {
 
 export interface ScheduleContext extends JobContext {
   readonly pacer: JobPacer;
+  readonly crashRetries: CrashRetries;
   readonly history: RunHistory;
   readonly doubtfulRuns: DoubtfulRuns;
   /** `null` unless the peer is in single-host mode. */

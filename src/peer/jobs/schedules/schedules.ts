@@ -10,6 +10,7 @@ import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../../op
 import { isAmount } from '../../options/shapes.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { JobContext } from '../records/record-access.ts';
+import { CrashRetries } from './crash-retries.ts';
 import { ambiguityOf, dayAmbiguityOf } from './cron-dialects.ts';
 import { DoubtfulRuns } from './doubtful-runs.ts';
 import { JobPacer } from './job-pacer.ts';
@@ -50,10 +51,16 @@ export class Schedules {
     const savedRuns = runtime.runDirectory
       ? new SavedRuns(context, runtime.runDirectory, pacer)
       : null;
-    const history = new RunHistory(context);
-    const doubtfulRuns = new DoubtfulRuns(context);
-    this.history = history;
-    this.#context = { ...context, doubtfulRuns, history, pacer, savedRuns, unsaved: new Table() };
+    this.history = new RunHistory(context);
+    this.#context = {
+      ...context,
+      crashRetries: new CrashRetries(runtime),
+      doubtfulRuns: new DoubtfulRuns(context),
+      history: this.history,
+      pacer,
+      savedRuns,
+      unsaved: new Table(),
+    };
   }
 
   /** Returns the schedules that have not been stopped. */
@@ -98,6 +105,7 @@ export class Schedules {
   close(): void {
     for (const schedule of this.#byName.values()) void schedule.stop();
     for (const file of this.#context.unsaved.values()) file.saveWithinDrain();
+    this.#context.crashRetries.close();
     this.#context.doubtfulRuns.flush();
   }
 
