@@ -64,11 +64,11 @@ export interface DiscoveryFlags extends Omit<ServiceFlags, 'suite' | 'measures' 
   readonly measures: readonly DiscoveryMeasure[];
 }
 
-/** What schedules cost when they are due together. */
+/** What schedules cost to register and to run. */
 export interface ScheduleFlags extends CommonFlags {
   readonly suite: 'schedules';
   readonly quick: boolean;
-  /** Numbers of jobs. */
+  /** Numbers of jobs and instances, such as `2000x3`. */
   readonly measures: readonly string[];
 }
 
@@ -88,7 +88,7 @@ export type Flags =
   | ScheduleFlags
   | WaiterFlags;
 
-const scheduleCounts = ['2000', '20000'];
+const scheduleSizes = ['2000x1', '2000x3', '20000x1', '20000x3'];
 
 const suitesText = 'speed, service, permits, schedules, waiters, discovery or scale';
 
@@ -96,7 +96,7 @@ export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
                    service, what it costs at 50 a second in fresh processes,
                    permits, what a semaphore costs,
-                   schedules, what jobs cost when they are due together,
+                   schedules, what jobs cost to register and to run,
                    waiters, what a crashed waiter or a handoff costs,
                    discovery, what a mesh with discover costs, or
                    scale, what it costs with cached locks, and with many locks, voters or jobs
@@ -105,7 +105,7 @@ export const usage: string = `Usage: npm run bench -- [options]
   --measures A,B   only these; for speed: ${measureNames.join(', ')};
                    for service: ${serviceSettings.join(', ')};
                    for permits: ${permitMeasures.join(', ')};
-                   for schedules: ${scheduleCounts.join(', ')};
+                   for schedules: ${scheduleSizes.join(', ')};
                    for waiters: ${waiterMeasures.join(', ')};
                    for discovery: ${discoveryMeasures.join(', ')};
                    for scale: ${scaleMeasures.join(', ')}
@@ -158,7 +158,7 @@ export function parseFlags(args: readonly string[]): Flags {
   }
   if (suite === 'schedules') {
     refuse(suite, { '--systems': values.systems });
-    const known = quick ? ['200'] : scheduleCounts;
+    const known = quick ? ['200x1', '200x3'] : scheduleSizes;
     const measures = namesIn('measures', values.measures, known) ?? known;
     return { suite, ...common, quick, measures };
   }

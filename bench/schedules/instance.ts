@@ -15,10 +15,11 @@ export interface Orders {
   ready(): Promise<void>;
   schedule(count: number, when: string): void;
   shiftClock(offsetMs: number): void;
-  begin(): void;
+  begin(): Promise<void>;
   progress(): Promise<{ runs: number; isIdle: boolean }>;
   /** `ran` has the job number of each run since the last call. */
   end(): { cpuMs: number; turnMs: number; ran: number[]; warnings: string[] };
+  close(): Promise<void>;
 }
 
 const setup: Setup = JSON.parse(process.argv[2] ?? '');
@@ -29,7 +30,7 @@ const realNow = Date.now;
 Date.now = () => realNow() + offsetMs;
 const { createPeer }: typeof import('lockmesh') = await import(setup.library);
 
-// With the default lease, the release's long turns could cost it its locks.
+// With the default lease, long turns could cost the peer its locks.
 const peer = await createPeer({ discover: setup.directory, lease: 60_000, logger: false });
 const ran: number[] = [];
 const warnings: string[] = [];
@@ -47,8 +48,10 @@ takeOrders({
   shiftClock(ms) {
     offsetMs = ms;
   },
-  begin() {
+  async begin() {
     turns.reset();
+    // After a reset, the histogram misses any delay before its first sample.
+    while (turns.count === 0) await sleep(20);
     cpuBefore = process.cpuUsage();
   },
   async progress() {
@@ -63,4 +66,5 @@ takeOrders({
     const cpuMs = (system + user) / 1_000;
     return { cpuMs, turnMs: turns.max / 1e6, ran: ran.splice(0), warnings: warnings.splice(0) };
   },
+  close: () => peer.close(),
 } satisfies Orders);

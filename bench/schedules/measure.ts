@@ -1,4 +1,4 @@
-/** Measures two due times of many schedules, in a new mesh in single-host mode. */
+/** Measures registering and running many schedules, in a new mesh in single-host mode. */
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -18,7 +18,15 @@ interface Load extends Pick<Stage, 'say'> {
   readonly instances: number;
 }
 
-export const dueTimes = ['first', 'later'] as const;
+export const phases = {
+  new: 'registering new jobs',
+  first: 'first due time',
+  later: 'later due time',
+  saved: 'registering with saved runs',
+} as const;
+
+type Phase = keyof typeof phases;
+type Instances = readonly Child<Orders>[];
 
 const program = new URL('./instance.js', import.meta.url);
 const hourMs = 3_600_000;
@@ -30,7 +38,7 @@ const noticeMs = 11_000;
 /** The measurement begins this long before the due time. */
 const leadMs = 500;
 
-export function measureDueTimes(load: Load): Promise<Raw> {
+export function measurePhases(load: Load): Promise<Raw> {
   return withChildren((children) => {
     return new Promise((resolve, reject) => measure(load, children, reject).then(resolve, reject));
   });
@@ -39,41 +47,64 @@ export function measureDueTimes(load: Load): Promise<Raw> {
 async function measure(load: Load, children: Children, fail: (error: Error) => void): Promise<Raw> {
   const { instances, jobs, library, say } = load;
   let due = Math.ceil(Date.now() / hourMs) * hourMs;
-  const setup: Setup = { library, directory: children.folder, offsetMs: due - Date.now() };
-  const all = Array.from({ length: instances }, (_, at) => {
-    const execArgv = ['--no-memory-reducer'];
-    const child = new Child<Orders>(program, { name: `${at}`, execArgv, setup, patienceMs, fail });
-    children.add(child.process);
-    return child;
-  });
-  const isIdleAfter = async (runs: number): Promise<boolean> => {
-    const states = await Promise.all(all.map((child) => child.tell('progress')));
-    return states.every((it) => it.isIdle) && sum(states.map((it) => it.runs)) >= runs;
-  };
-  await Promise.all(all.map((child) => child.tell('ready')));
-  await Promise.all(all.map((child) => child.tell('schedule', jobs, '0 * * * *')));
-  await until('the instances are idle', () => isIdleAfter(0), patienceMs);
-
+  // Start between two due times, so that no run looks as if it was just missed.
+  let offsetMs = due + hourMs / 2 - Date.now();
   const figures: Record<string, number> = {};
-  for (const name of dueTimes) {
-    due += hourMs;
-    const offsetMs = due - noticeMs - leadMs - Date.now();
-    for (const child of all) child.post('shiftClock', offsetMs);
-    await sleep(noticeMs);
+
+  async function start(phase: Phase): Promise<Instances> {
+    const setup: Setup = { library, directory: children.folder, offsetMs };
+    const all = Array.from({ length: instances }, (_, at) => {
+      const execArgv = ['--no-memory-reducer'];
+      const child = new Child<Orders>(program, {
+        name: `${at}`,
+        execArgv,
+        setup,
+        patienceMs,
+        fail,
+      });
+      children.add(child.process);
+      return child;
+    });
+    await Promise.all(all.map((child) => child.tell('ready')));
+    await until('the instances are idle', () => isIdleAfter(all, 0), patienceMs);
     await Promise.all(all.map((child) => child.tell('begin')));
-    assert(Date.now() + offsetMs < due, 'The measurement began late. Use a quiet machine');
-    await until('all jobs have run', () => isIdleAfter(jobs), patienceMs);
+    await Promise.all(all.map((child) => child.tell('schedule', jobs, '0 * * * *')));
+    await finish(all, phase, 0);
+    return all;
+  }
+
+  async function finish(all: Instances, phase: Phase, runs: number): Promise<void> {
+    await until('the instances have finished', () => isIdleAfter(all, runs), patienceMs);
     const results = await Promise.all(all.map((child) => child.tell('end')));
     const warnings = results.flatMap((it) => it.warnings);
     if (warnings.length > 0) say(`  ${warnings.length} warnings, such as: ${warnings[0]}`);
     const ran = results.flatMap((it) => it.ran);
-    assert.equal(new Set(ran).size, jobs, 'Some jobs did not run');
-    assert.equal(ran.length, jobs, 'Some jobs ran twice');
-    const runs = join(children.folder, 'runs');
-    const tidy = readdirSync(runs).filter((hash) => readdirSync(join(runs, hash)).length === 1);
-    assert.equal(tidy.length, jobs, `Only ${tidy.length} jobs have exactly one file`);
-    figures[`${name}.cpuMs`] = sum(results.map((it) => it.cpuMs));
-    figures[`${name}.turnMs`] = Math.max(...results.map((it) => it.turnMs));
+    assert.equal(ran.length, runs, `Expected ${runs} runs, but counted ${ran.length}`);
+    assert.equal(new Set(ran).size, runs, 'Some jobs ran twice');
+    figures[`${phase}.cpuMs`] = sum(results.map((it) => it.cpuMs));
+    figures[`${phase}.turnMs`] = Math.max(...results.map((it) => it.turnMs));
   }
+
+  const all = await start('new');
+  for (const phase of ['first', 'later'] as const) {
+    due += hourMs;
+    offsetMs = due - noticeMs - leadMs - Date.now();
+    for (const child of all) child.post('shiftClock', offsetMs);
+    await sleep(noticeMs);
+    await Promise.all(all.map((child) => child.tell('begin')));
+    assert(Date.now() + offsetMs < due, 'The measurement began late. Use a quiet machine');
+    await finish(all, phase, jobs);
+    const runs = join(children.folder, 'runs');
+    const hashes = readdirSync(runs).filter((name) => /^[\da-f]+$/.test(name));
+    const tidy = hashes.filter((hash) => readdirSync(join(runs, hash)).length === 1);
+    assert.equal(tidy.length, jobs, `Only ${tidy.length} jobs have exactly one file`);
+  }
+  await Promise.all(all.map((child) => child.close()));
+  await start('saved');
   return figures;
+}
+
+async function isIdleAfter(all: Instances, runs: number): Promise<boolean> {
+  const states = await Promise.all(all.map((child) => child.tell('progress')));
+  return states.every((it) => it.isIdle) && sum(states.map((it) => it.runs)) >= runs;
 }

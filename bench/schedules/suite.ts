@@ -1,4 +1,4 @@
-/** The suite schedules: the cost of jobs that are due together, compared with release 0.5.0. */
+/** The suite schedules: the cost of registering and running jobs, compared with release 0.6.0. */
 
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
@@ -9,10 +9,10 @@ import { mediansOf, type Raw } from '../scale/raw.ts';
 import type { Stage } from '../stage.ts';
 import { ratio, takeRound } from '../steps.ts';
 import { aligned, fixed } from '../text.ts';
-import { dueTimes, measureDueTimes } from './measure.ts';
+import { measurePhases, phases } from './measure.ts';
 
-/** The last release that saved runs through the thread pool. */
-const baseline = 'b91cc7a3';
+/** The last release whose new default jobs took no lock at startup. */
+const baseline = '84790533';
 
 export async function runSchedules(
   { measures, quick, rounds: roundCount }: ScheduleFlags,
@@ -23,8 +23,9 @@ export async function runSchedules(
     [baseline]: (await build(release)).entry,
     today: await bundlePeer(projectRoot()),
   };
-  const sizes = measures.flatMap((jobs) => {
-    return [1, 3].map((instances) => ({ jobs: Number(jobs), instances }));
+  const sizes = measures.map((size) => {
+    const [jobs, instances] = size.split('x');
+    return { jobs: Number(jobs), instances: Number(instances) };
   });
   const steps = sizes.flatMap((size) => {
     return Object.entries(entries).map(([side, entry]) => {
@@ -33,7 +34,7 @@ export async function runSchedules(
         library: pathToFileURL(entry).href,
         say,
       };
-      return { name: `${size.jobs}.${size.instances}.${side}`, take: () => measureDueTimes(load) };
+      return { name: `${size.jobs}.${size.instances}.${side}`, take: () => measurePhases(load) };
     });
   });
   // Small steps mostly wait for their due times, so a quick run takes them concurrently.
@@ -45,15 +46,15 @@ export async function runSchedules(
   }
   const medians = mediansOf(rounds);
   const rows = sizes.flatMap(({ jobs, instances }) => {
-    return dueTimes.map((due) => {
+    return Object.entries(phases).map(([phase, title]) => {
       const bothSides = (figure: string) => {
         return ['today', baseline].map(
-          (side) => medians[`${jobs}.${instances}.${side}.${due}.${figure}`],
+          (side) => medians[`${jobs}.${instances}.${side}.${phase}.${figure}`],
         );
       };
       const [cpuMs, baselineMs] = bothSides('cpuMs');
       return [
-        `${fixed(jobs)} jobs on ${instances}, ${due} due time`,
+        `${fixed(jobs)} jobs on ${instances}, ${title}`,
         ...[...bothSides('turnMs'), cpuMs, baselineMs].map((ms) => fixed(ms)),
         fixed(ratio(cpuMs, baselineMs) ?? undefined, 2),
         fixed(ratio(cpuMs, jobs) ?? undefined, 2),
