@@ -175,6 +175,11 @@ const rows: readonly (readonly [string, Incident, Alerts])[] = [
     { LockmeshJobMissed: [8, 10] },
   ],
   [
+    'a full shutdown misses a run that a deploy brought forward',
+    { ...jobs('0 12 * * *', '20 * * * *'), events: { 3: deploy, 18: scale(0), 22: scale(3) } },
+    { LockmeshJobMissed: [8, 10] },
+  ],
+  [
     'the only instance is down for 3 hours',
     {
       ...jobs('2,20 * * * *'),
@@ -206,8 +211,26 @@ const rows: readonly (readonly [string, Incident, Alerts])[] = [
   ],
   [
     'a full shutdown on a single host misses a run',
-    { ...jobs('2,20 * * * *'), options: singleHost, events: { 18: scale(0), 22: scale(3) } },
-    { LockmeshJobOverdue: [17, 19] },
+    { ...jobs('2,20 * * * *'), options: singleHost, events: { 18: scale(0), 32: scale(3) } },
+    { LockmeshJobOverdue: [7, 9] },
+  ],
+  [
+    'a full shutdown on a single host misses a first run',
+    { ...jobs('20 * * * *'), options: singleHost, events: { 18: scale(0), 32: scale(3) } },
+    { LockmeshJobMissed: [8, 10] },
+  ],
+  [
+    'a first and a later run start 9 minutes late on a single host',
+    {
+      minutes: 45,
+      options: singleHost,
+      service: ({ peer }) => {
+        peer.schedule('first', '20 * * * *', () => {}, { catchUp: 10 * minute });
+        peer.schedule('later', '2,20 * * * *', () => {}, { catchUp: 10 * minute });
+      },
+      events: { 18: scale(0), 29: scale(3) },
+    },
+    {},
   ],
   [
     'a deploy removes a job',
