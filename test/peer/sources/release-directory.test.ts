@@ -27,6 +27,7 @@ test.skipIf(isWindows).each([
   ['app-20270101', 'current/locks', true],
   ['deploys/a3f9c2e', 'current/locks', true],
   ['deploys/a3f9c2e', 'deploys/7be01d4/locks', true],
+  ['deploys/20270101-a3f9c2e', 'deploys/20270102-7be01d4/locks', true],
   ['app_a3f9c2e_prod', 'current/locks', true],
   ['deploys/a3f9c2e', 'deploys/shared/locks', false],
   ['feedback', 'current/locks', false],
