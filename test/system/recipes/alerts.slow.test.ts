@@ -225,8 +225,8 @@ const rows: readonly (readonly [string, Incident, Alerts])[] = [
       minutes: 45,
       options: singleHost,
       service: ({ peer }) => {
-        peer.schedule('first', '20 * * * *', () => {}, { catchUp: 10 * minute });
-        peer.schedule('later', '2,20 * * * *', () => {}, { catchUp: 10 * minute });
+        peer.schedule('first', '20 * * * *', () => {});
+        peer.schedule('later', '2,20 * * * *', () => {});
       },
       events: { 18: scale(0), 29: scale(3) },
     },
