@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { restartCases } from '../../peer/jobs/restart-cases.ts';
 import { crashWithdrawals } from '../../support/machine/crash-withdrawals.ts';
 import { unprovenEnds } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
@@ -45,6 +46,7 @@ const { values: flags, positionals: names } = parseArgs({
 if (flags.help) printAndExit([usage]);
 const campaign = 'test/search/mutation/failing-run.ts';
 const traces = 'test/search/mutation/failing-trace.ts';
+const restarts = 'test/peer/jobs/restart-cases.ts';
 const seedsFile = join(projectRoot(), 'test/search/mutation/seeds.json');
 const searchedCount = flags.search ? countOf('seeds') : 0;
 const chosen = select(candidates(), flags);
@@ -104,6 +106,16 @@ async function tryMutant(mutant: Mutant, withoutMutant: Run): Promise<string> {
     if (result.seed === null) return describe(result);
     killed.push(mutant);
     return 'with real processes';
+  }
+  if (mutant.check in restartCases) {
+    const mutated = new Thread(restarts, changes);
+    const unmutated = new Thread(restarts);
+    const runs = { withMutant: runIn(mutated), withoutMutant: runIn(unmutated) };
+    const result = await search(mutant.check, [mutant.check], runs);
+    await Promise.all([mutated.close(), unmutated.close()]);
+    if (result.seed === null) return describe(result);
+    killed.push(mutant);
+    return 'in a restart case';
   }
   const isForTraces = mutant.check === 'traces';
   const seeds = new Set(isForTraces ? [allTraces] : seedsOf(mutant));

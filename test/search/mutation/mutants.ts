@@ -19,6 +19,7 @@ export interface Mutant {
   readonly name: string;
   /**
    * The check that must kill the mutant: a campaign check, `traces`, `model-checker`, a case in
+   * test/peer/jobs/restart-cases.ts, a case in
    * `unprovenEnds` or `crashWithdrawals`, or a Windows case (see `onWindows`).
    */
   readonly check: string;
