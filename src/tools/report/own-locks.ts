@@ -13,7 +13,7 @@ const deciding: Purpose = {
   sentence: 'A job holds this lock briefly to check whether an occurrence has already run.',
 };
 
-/** The purpose of each kind of lock. `last` is omitted, because the last-run record has no lock. */
+/** The purpose of each kind of lock. The records `last` and `next` have no lock of their own. */
 const purposes: Readonly<Record<Exclude<RecordKind, 'last' | 'next'>, Purpose>> = {
   job: deciding,
   fire: deciding,

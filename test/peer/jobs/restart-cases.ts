@@ -97,7 +97,10 @@ const lateRuns: Cases = {
   'a first run starts after a graceful restart': starts(restart, first),
   'a run starts after a rolling update': starts(rollingUpdate, pods),
   'a first run starts after a rolling update': starts(rollingUpdate, { ...pods, ...first }),
-  'a run starts after fixed voters restart in turn': starts(rollingUpdate, fixed),
+  'a run with retries starts after fixed voters restart in turn': starts(rollingUpdate, {
+    ...fixed,
+    ...retrying,
+  }),
   'a run starts almost ten minutes late': starts(downtime('stop', -5, 595)),
   'a late run starts only once': starts(inOrder(restart, downtime('stop', 30, 35))),
   'a run with retries starts after a crash': starts(crash, retrying),
@@ -117,6 +120,7 @@ const lateRuns: Cases = {
 };
 
 const reports: Cases = {
+  'a run is reported after fixed voters restart in turn': isReported(rollingUpdate, fixed),
   'a run is reported after a crash': isReported(crash),
   'a run is reported after more than ten minutes': isReported(downtime('stop', -5, 605)),
   'a first run is reported after more than ten minutes': isReported(

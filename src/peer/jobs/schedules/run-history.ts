@@ -11,10 +11,11 @@ export class RunHistory {
   readonly note: ShutdownNote | null;
   readonly #context: PeerContext;
   readonly #startedAt: number;
-  /** When the mesh formed. Fixed voters do not know, but have no record from before that. */
-  #formedAt: number;
-  /** When this peer last found that the voters may have lost records. */
-  #lostAt = -Infinity;
+  /**
+   * When the mesh formed. Fixed voters never know: if a quorum of them restarts, they continue with
+   * the outdated records of the others, and a peer that starts later cannot tell.
+   */
+  #formedAt = Infinity;
 
   constructor(context: PeerContext) {
     const { options, runtime } = context;
@@ -22,17 +23,12 @@ export class RunHistory {
     this.note = directory ? new ShutdownNote(context, directory) : null;
     this.#context = context;
     this.#startedAt = runtime.wall();
-    this.#formedAt = options.discovery || options.isAlone ? Infinity : -Infinity;
   }
 
   /** @param mesh `null` if the peer has resigned */
   onMesh(mesh: BootstrappedMesh | null): void {
     this.#formedAt = mesh?.foundedAt ?? Infinity;
     if (mesh !== null) this.note?.onMesh(mesh);
-  }
-
-  onRecordsLost(): void {
-    this.#lostAt = Math.ceil(this.#context.runtime.wall());
   }
 
   /** Returns whether the voters would have a record of this run if it had started. */
@@ -56,6 +52,6 @@ export class RunHistory {
   }
 
   #completeSince(note: NoteContent | null): number {
-    return Math.max(note?.since ?? this.#formedAt, this.#lostAt);
+    return note?.since ?? this.#formedAt;
   }
 }
