@@ -316,7 +316,7 @@ const hung: Setting = { ...slow, takes: { x: 3_000, y: 3_000 } };
 
 const crashRetries: Cases = {
   'a crashing job does not use up the retries of short jobs': othersFinish(3, 2),
-  'a crashing job does not use up the retries of long jobs': othersFinish(3, 120),
+  'a crashing job does not use up the retries of long jobs': othersFinish(3, 400),
   'a crashing job does not use up the only retry of other jobs': othersFinish(1, 2),
   'first retries run together': retriesApart(0, { ...slow, ...retrying }),
   'last retries take turns': retriesApart(60, slow),

@@ -10,8 +10,13 @@ import type { Runtime } from '../../runtime/runtime.ts';
 /** An `exclusive` retry runs alone. A `shared` one only waits for an exclusive one. */
 export type CrashRetry = 'exclusive' | 'shared';
 
-/** Maximum wait of a retry, because the running one may be long or hung. */
-export const crashWaitMsMax = 300_000;
+/**
+ * Returns how long the retry of an attempt may wait, because the running one may be hung. A repeated
+ * crash justifies waiting for a long job.
+ */
+export function crashWaitMsMax(attempt = 1): number {
+  return attempt === 1 ? 300_000 : 3_600_000;
+}
 
 /** Interval for waking the next job. A different instance may have retried the previous one. */
 const wakeMs = 10;
@@ -21,7 +26,10 @@ export class CrashRetries {
   readonly #alarm: Alarm;
   readonly #running = { exclusive: 0, shared: 0 };
   /** The callbacks that wake the waiting jobs, by name. They wait without their locks. */
-  readonly #waiting = new Table<string, () => void>();
+  readonly #waiting = {
+    exclusive: new Table<string, () => void>(),
+    shared: new Table<string, () => void>(),
+  };
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
@@ -32,8 +40,8 @@ export class CrashRetries {
     return this.#running.exclusive === 0 && (kind === 'shared' || this.#running.shared === 0);
   }
 
-  enqueue(job: string, wake: () => void): void {
-    this.#waiting.set(job, wake);
+  enqueue(kind: CrashRetry, job: string, wake: () => void): void {
+    this.#waiting[kind].set(job, wake);
     // The running retry may have finished since `admits` was called.
     this.#alarm.set(this.#runtime.monotonic() + wakeMs);
   }
@@ -49,14 +57,15 @@ export class CrashRetries {
   }
 
   close(): void {
-    this.#waiting.clear();
+    for (const queue of Object.values(this.#waiting)) queue.clear();
     this.#alarm.cancel();
   }
 
   #wakeNext(): void {
-    const job = this.#waiting.firstKey();
-    if (job === undefined || !this.admits('exclusive')) return;
-    this.#waiting.delete(job)?.();
+    const kind = this.#waiting.shared.size > 0 ? 'shared' : 'exclusive';
+    const job = this.#waiting[kind].firstKey();
+    if (job === undefined || !this.admits(kind)) return;
+    this.#waiting[kind].delete(job)?.();
     this.#alarm.set(this.#runtime.monotonic() + wakeMs);
   }
 }

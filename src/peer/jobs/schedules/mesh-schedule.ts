@@ -160,7 +160,7 @@ export class MeshSchedule implements RunnableSchedule {
   /** Sleeps until the next step is due. Rejects when the schedule stops. */
   async #sleep({ awaitsTurn, ms, until }: Sleep): Promise<void> {
     const { crashRetries, runtime } = this.#context;
-    if (awaitsTurn) crashRetries.enqueue(this.name, () => this.#wake?.());
+    if (awaitsTurn) crashRetries.enqueue(awaitsTurn, this.name, () => this.#wake?.());
     let deadline = runtime.monotonic() + ms;
     for (let wakeAt = until; ; ) {
       const now = runtime.wall();

@@ -13,7 +13,7 @@ import { describeFailure, errorMax } from '../records/describe-failure.ts';
 import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { isWritable } from '../records/record-access.ts';
-import { crashWaitMsMax } from './crash-retries.ts';
+import { type CrashRetry, crashWaitMsMax } from './crash-retries.ts';
 import { MissedRuns } from './missed-runs.ts';
 import {
   type Attempt,
@@ -42,8 +42,8 @@ import type { ScheduleContext, ScheduledJob, StepContext } from './scheduled-job
 export interface Sleep {
   readonly ms: number;
   readonly until: number;
-  /** Whether the sleep also ends when `CrashRetries` can admit the job. */
-  readonly awaitsTurn?: boolean;
+  /** If set, the sleep also ends when `CrashRetries` can admit this kind of retry. */
+  readonly awaitsTurn?: CrashRetry;
 }
 
 const never = Number.POSITIVE_INFINITY;
@@ -118,7 +118,7 @@ export class ScheduleRunner {
         const { afterCrash } = step;
         if (afterCrash && !crashRetries.admits(afterCrash)) {
           const ms = this.#turnMsMax(last, Math.min(until, last?.next ?? until) - now);
-          if (ms > 0) return { ms, until, awaitsTurn: true };
+          if (ms > 0) return { ms, until, awaitsTurn: afterCrash };
         }
         const run = this.#createAttempt(step, last, now);
         const attempt = (): Promise<Attempt> => this.#attempt(stepContext, last, run);
@@ -137,7 +137,10 @@ export class ScheduleRunner {
   #turnMsMax(last: LastRun | null, untilNextMs: number): number {
     const now = this.#context.runtime.monotonic();
     if (this.#turn === null || !isSameAttempt(this.#turn.after, last)) {
-      this.#turn = { after: last, deadline: now + Math.min(crashWaitMsMax, untilNextMs / 2) };
+      this.#turn = {
+        after: last,
+        deadline: now + Math.min(crashWaitMsMax(last?.attempt), untilNextMs / 2),
+      };
     }
     return this.#turn.deadline - now;
   }
