@@ -4,6 +4,7 @@
  */
 
 import { deepStrictEqual, ok } from 'node:assert';
+import { withChecksum } from '../../../src/peer/jobs/schedules/shutdown-note-format.ts';
 import type { Failure } from '../../search/mutation/search.ts';
 import { type DailyService, type Setting, withService } from './daily-service.ts';
 
@@ -78,6 +79,14 @@ function editedNote(edit: (text: string) => string): Story {
     for (const [name, text] of service.notes) service.notes.set(name, edit(text));
     await service.start(5);
   };
+}
+
+/** Replaces the note's line with one undamaged line for each set of changed fields. */
+function rewrittenNote(...changes: object[]): Story {
+  return editedNote((text) => {
+    const line = JSON.parse(text.slice(0, text.indexOf('\t')));
+    return changes.map((it) => `${withChecksum(JSON.stringify({ ...line, ...it }))}\n`).join('');
+  });
 }
 
 /** Starts and stops a mesh that schedules nothing, as a migration script does. */
@@ -235,18 +244,10 @@ const notes: Cases = {
     service.stalling = /flush notes/;
     await restart(service);
   }),
-  'a note from less than a quorum is ignored': isReported(
-    editedNote((text) => text.replace('"quorum":1', '"quorum":2')),
-  ),
-  'a voter counts once toward the quorum': isReported(
-    editedNote((text) => text.replace('"quorum":1', '"quorum":2').repeat(2)),
-  ),
+  'a note from less than a quorum is ignored': isReported(rewrittenNote({ quorum: 2 })),
+  'a voter counts once toward the quorum': isReported(rewrittenNote({ quorum: 2 }, { quorum: 2 })),
   'voters from different epochs are no quorum': isReported(
-    editedNote((text) => {
-      const line = (epoch: number): string =>
-        JSON.stringify({ ...JSON.parse(text), voter: `${epoch}`, epoch, quorum: 2 });
-      return `${line(1)}\n${line(2)}\n`;
-    }),
+    rewrittenNote({ voter: 'x', epoch: 1, quorum: 2 }, { voter: 'y', epoch: 2, quorum: 2 }),
   ),
   'a member does not write a note': isReported(
     async (service) => {
@@ -258,15 +259,15 @@ const notes: Cases = {
     },
     { nodes: 2 },
   ),
+  'a note with an unknown field is used': starts(rewrittenNote({ unknown: true })),
+  'a note with a changed digit is ignored': isReported(
+    editedNote((text) => text.replace('"since":17', '"since":16')),
+  ),
   'an empty note is ignored': isReported(editedNote(() => '')),
   'a note with a truncated line is ignored': isReported(editedNote((text) => `${text}{"ver`)),
   'a note with a damaged line is ignored': isReported(editedNote((text) => `\0\n${text}`)),
-  'a note from a later version is ignored': isReported(
-    editedNote((text) => text.replace('"version":1', '"version":2')),
-  ),
-  'a note with a different mesh name is ignored': isReported(
-    editedNote((text) => text.replace('"mesh":"', '"mesh":"other')),
-  ),
+  'a note from a later version is ignored': isReported(rewrittenNote({ version: 2 })),
+  'a note with a different mesh name is ignored': isReported(rewrittenNote({ mesh: 'other' })),
   // A power failure has undone the renames of the first claim, but not its flushed mark.
   'a note that is claimed twice is ignored': isReported(editedNote((text) => `${text}1-1`)),
   'close() waits a second to write the note': isReported(stalledClose(/notes/)),

@@ -1,5 +1,6 @@
 /** Builds and parses the lines of a shutdown note (see docs/internals/formats.md). */
 
+import { createHash } from 'node:crypto';
 import type { RecordSlot } from '../../../protocol/model/record.ts';
 import {
   isCount,
@@ -87,7 +88,12 @@ export function withRecords(
 
 export function formatLine(author: Author, { jobs, since }: NoteContent): string {
   const line: Line = { version: 1, ...author, since, jobs: [...jobs.values()] };
-  return `${JSON.stringify(line)}\n`;
+  return `${withChecksum(JSON.stringify(line))}\n`;
+}
+
+/** Adds a checksum, because a damaged digit or name could hide a run that has started. */
+export function withChecksum(json: string): string {
+  return `${json}\t${createHash('sha256').update(json).digest('hex')}`;
 }
 
 /**
@@ -133,8 +139,9 @@ function* valuesOf<T>(slots: readonly RecordSlot[], kind: 'last' | 'next'): Iter
 }
 
 function parseJson(text: string): unknown {
+  const [json = ''] = text.split('\t');
   try {
-    return JSON.parse(text);
+    return withChecksum(json) === text ? JSON.parse(json) : null;
   } catch {
     return null;
   }
