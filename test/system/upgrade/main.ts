@@ -26,6 +26,7 @@ import { requireFleets } from './fleets.ts';
 import { requireJobs } from './jobs.ts';
 import { requireKills } from './kills.ts';
 import { requireListing } from './listing.ts';
+import { requireMissedRuns } from './missed-runs.ts';
 import { requirePrograms, requireTypes } from './programs.ts';
 import { requireReports } from './reports.ts';
 import { requireRollouts } from './rollout.ts';
@@ -94,6 +95,10 @@ function addCases(release: Release): void {
     // The last release that saves no runs.
     if (release.commit === 'ff235ef4') add('saved runs work alongside its peers', requireSavedRuns);
     if (release.canSaveRuns) add('saved runs are read by either version', requireSharedRuns);
+    // The last release that writes no shutdown notes.
+    if (release.commit === '84790533' && process.platform === 'linux') {
+      add('missed runs never start twice around a rollback', requireMissedRuns);
+    }
     add('peers of either version count as listed', requireListing);
     add('doctor of either version runs beside a closed port', requireClosedPort);
     add('kills of either version in single-host mode', requireKills);
