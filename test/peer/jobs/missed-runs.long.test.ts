@@ -2,15 +2,18 @@
 
 import { cpSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { RecordAccess } from '../../../src/peer/jobs/records/record-access.ts';
 import { RunDirectory } from '../../../src/peer/runtime/run-directory.ts';
+import { runSim } from '../../../src/sim/index.ts';
 import { doctor } from '../../../src/tools/cli/doctor.ts';
 import { observedMesh } from '../../support/observed-mesh.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { warningsOf } from '../../support/waiting.ts';
+import { onePeer } from '../../support/world.ts';
 import { due } from './job-world.ts';
 import { restartCases } from './restart-cases.ts';
-import { hour } from './schedule-on.ts';
+import { hour, scheduleOn } from './schedule-on.ts';
 
 test.each(Object.entries(restartCases))('%s', (_, run) => run());
 
@@ -25,6 +28,34 @@ test.each([
   const message = expect.stringMatching(['may have been missed', ...jobs].join('.*'));
   expect(warnings).toEqual([{ type: 'job-skipped', message, ...fields }]);
   expect((await world.run(doctor(observer), 5_000)).exitCode).toBe(0);
+});
+
+test("startup code gets a default job's lock as soon as the peer is ready", async () => {
+  await runSim({ nodes: 1, discovery: { source: 'folder' } }, async (sim) => {
+    const results = [];
+    sim.deployment.run(async ({ peer }) => {
+      peer.schedule('job', hour, () => {});
+      await peer.ready();
+      results.push((await peer.tryAcquire('job')) !== null);
+    });
+    await sim.sleep(1_000);
+    await sim.node('a').restart();
+    await sim.until(() => results.length === 2);
+    expect(results).toEqual([true, true]);
+  });
+});
+
+test.each([
+  [3, []],
+  [4, ['job-late']],
+])('%i errors in the first step of a default job cause the warnings %j', async (count, types) => {
+  const read = vi.spyOn(RecordAccess.prototype, 'read');
+  onTestFinished(() => read.mockRestore());
+  for (let error = 0; error < count; error++) read.mockRejectedValueOnce(new Error('maxHold'));
+  const mesh = await onePeer();
+  const { warnings } = scheduleOn(mesh, hour);
+  await mesh.world.advance(8_000);
+  expect(warnings().map(({ type }) => type)).toEqual(types);
 });
 
 const socketIn = (parent: string) => join(parent, '0123456789.sock');

@@ -15,6 +15,7 @@ import { dateOf } from '../../runtime/iso-time.ts';
 import { isWithin, runHoldingNothing } from '../../runtime/reentrancy.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { LastRun } from '../records/last-run.ts';
+import { mayRepeat } from './next-step.ts';
 import { whileOverdue } from './overdue.ts';
 import { ScheduleRecord } from './schedule-record.ts';
 import { ScheduleRunner, type Sleep } from './schedule-runner.ts';
@@ -30,6 +31,12 @@ const blockedMs = 1_000;
 
 /** Maximum time that a job with `maxHold` waits for the disk thread to start. */
 const diskStartMsMax = 1_000;
+
+/** Maximum time that the first step of a default job waits for the peer to become ready. */
+const readyMsMax = 30_000;
+
+/** A starting process is busy, so a default job's first step may exceed a short `maxHold`. */
+const quietErrorsMax = 3;
 
 const never = Number.POSITIVE_INFINITY;
 
@@ -108,7 +115,8 @@ export class MeshSchedule implements RunnableSchedule {
     const { runtime, warner } = this.#context;
     const { timetable } = this.#job;
     // The first step looks for a run that was missed or interrupted (rule 15.16).
-    let sleep: Sleep = { ms: this.#startDisk(), until: timetable(this.#calledAt).next };
+    let sleep: Sleep = { ms: this.#delayFirstStep(), until: timetable(this.#calledAt).next };
+    let quietErrors = mayRepeat(this.#job) ? 0 : quietErrorsMax;
     while (!this.#stop.signal.aborted) {
       try {
         await this.#sleep(sleep);
@@ -116,18 +124,24 @@ export class MeshSchedule implements RunnableSchedule {
       } catch (error) {
         if (this.#stop.signal.aborted) return;
         const { due } = timetable(runtime.wall());
-        warner.warnSeldom(blockedWarning(this.name, due, error), 'blocked');
+        if (due <= this.#calledAt && quietErrors > 0) quietErrors -= 1;
+        else warner.warnSeldom(blockedWarning(this.name, due, error), 'blocked');
         sleep = { ms: blockedMs, until: never };
       }
     }
   }
 
-  /** @returns how long the first step waits, so as not to spend `maxHold` on starting a thread */
-  #startDisk(): number {
-    const starting = this.#context.savedRuns?.start();
-    if (starting === undefined || this.#job.maxHoldMs === never) return 0;
-    void starting.then(() => this.#wake?.());
-    return diskStartMsMax;
+  /** Returns the maximum delay of the first step, and wakes the loop as soon as possible. */
+  #delayFirstStep(): number {
+    const { savedRuns, whenReady } = this.#context;
+    const starting = savedRuns?.start();
+    // Do not spend `maxHold` on starting the disk thread.
+    const disk = this.#job.maxHoldMs < never ? starting : undefined;
+    // Let the application's startup code go first, because it may try to acquire the job's lock.
+    const ready = mayRepeat(this.#job) ? undefined : whenReady();
+    if (!disk && !ready) return 0;
+    void Promise.all([disk, ready]).then(() => this.#wake?.());
+    return ready ? readyMsMax : diskStartMsMax;
   }
 
   async #runManually(): Promise<void> {

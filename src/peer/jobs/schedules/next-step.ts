@@ -89,6 +89,11 @@ export const recheckMsMin = 10_000;
 /** How far in the future a recorded due time may be, and still count as ordinary clock skew. */
 const skewMsMax = 10_000;
 
+/** Returns whether the application has opted out of at-most-once execution. */
+export function mayRepeat({ catchUpMs, retries }: RunPolicy): boolean {
+  return retries > 0 || (catchUpMs ?? 0) > 0;
+}
+
 export function nextStep(situation: Situation): Step {
   const { isManual, last: recorded, now } = situation;
   // Ignore a record from the far future, so that one wrong clock cannot stop the job (rule 15.18).

@@ -7,7 +7,7 @@ import type { HeldLock } from '../../locks/held-lock.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { isWritable } from '../records/record-access.ts';
-import { isSameAttempt, supersedes } from './next-step.ts';
+import { isSameAttempt, mayRepeat, supersedes } from './next-step.ts';
 import type { RunLog, SavedRuns } from './saved-runs.ts';
 import { slowDiskError } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
@@ -113,7 +113,6 @@ export class RunFile {
 
   async #retryWhileDraining(): Promise<void> {
     const { calls, runtime } = this.#context;
-    const mayRepeat = this.#job.retries > 0 || (this.#job.catchUpMs ?? 0) > 0;
     const deadline = runtime.monotonic() + drainMsMax;
     while (this.#pending !== null && runtime.monotonic() < deadline) {
       const task = this.finish();
@@ -122,7 +121,7 @@ export class RunFile {
         return undefined;
       });
       // Waiting for a broken disk is worth the downtime only if it can prevent a repeated run.
-      if (this.#task === null && !mayRepeat) return;
+      if (this.#task === null && !mayRepeat(this.#job)) return;
     }
   }
 

@@ -25,6 +25,8 @@ export interface ScheduledJob extends RunPolicy {
 }
 
 export interface ScheduleContext extends JobContext {
+  /** Resolves when the peer has become ready or has closed. */
+  readonly whenReady: () => Promise<unknown>;
   readonly pacer: JobPacer;
   readonly crashRetries: CrashRetries;
   readonly history: RunHistory;

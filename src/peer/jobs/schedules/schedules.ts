@@ -45,12 +45,17 @@ export class Schedules {
   /** When each job was stopped. A run that is due while its job is stopped stays skipped. */
   readonly #stoppedAt = new Table<string, number>();
 
-  constructor(context: JobContext) {
+  constructor(context: JobContext, waitUntilReady: () => Promise<void>) {
     const { runtime } = context;
     const pacer = new JobPacer(runtime);
     const savedRuns = runtime.runDirectory
       ? new SavedRuns(context, runtime.runDirectory, pacer)
       : null;
+    let ready: Promise<unknown> | undefined;
+    const whenReady = (): Promise<unknown> => {
+      ready ??= Promise.allSettled([waitUntilReady()]);
+      return ready;
+    };
     this.history = new RunHistory(context);
     this.#context = {
       ...context,
@@ -60,6 +65,7 @@ export class Schedules {
       pacer,
       savedRuns,
       unsaved: new Table(),
+      whenReady,
     };
   }
 
