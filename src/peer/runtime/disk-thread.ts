@@ -23,10 +23,12 @@ type Response = readonly [id: number, error: { message: string } | null, value?:
 /**
  * The thread's program. It is a string, so that it needs no file that a bundler could omit or a
  * deploy could delete. It sends an error as a plain object, because a cloned error loses its code.
+ * It collects no stack traces, because each new job causes an error when it looks for its files.
  */
 const program = `
   const fs = require('node:fs');
   const { parentPort } = require('node:worker_threads');
+  Error.stackTraceLimit = 0;
   parentPort.on('message', (call) => {
     if (call === null) return parentPort.close();
     const [id, method, args] = call;

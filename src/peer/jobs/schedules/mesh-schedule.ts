@@ -112,10 +112,14 @@ export class MeshSchedule implements RunnableSchedule {
   }
 
   async #loop(): Promise<void> {
-    const { runtime, warner } = this.#context;
+    const { pacer, runtime, warner } = this.#context;
     const { timetable } = this.#job;
+    const until = this.#progress.next;
+    // Keep `schedule()` cheap, because an application may call it thousands of times in one turn.
+    if (!mayRepeat(this.#job)) await pacer.admit('claim');
+    if (this.#stop.signal.aborted) return;
     // The first step looks for a run that was missed or interrupted (rule 15.16).
-    let sleep: Sleep = { ms: this.#delayFirstStep(), until: timetable(this.#calledAt).next };
+    let sleep: Sleep = { ms: this.#delayFirstStep(), until };
     let quietErrors = mayRepeat(this.#job) ? 0 : quietErrorsMax;
     while (!this.#stop.signal.aborted) {
       try {

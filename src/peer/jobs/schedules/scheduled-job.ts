@@ -25,8 +25,8 @@ export interface ScheduledJob extends RunPolicy {
 }
 
 export interface ScheduleContext extends JobContext {
-  /** Resolves when the peer has become ready or has closed. */
-  readonly whenReady: () => Promise<unknown>;
+  /** Resolves when the peer becomes ready or closes. Returns `null` from then on. */
+  readonly whenReady: () => Promise<unknown> | null;
   readonly pacer: JobPacer;
   readonly crashRetries: CrashRetries;
   readonly history: RunHistory;

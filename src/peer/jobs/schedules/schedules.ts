@@ -51,11 +51,6 @@ export class Schedules {
     const savedRuns = runtime.runDirectory
       ? new SavedRuns(context, runtime.runDirectory, pacer)
       : null;
-    let ready: Promise<unknown> | undefined;
-    const whenReady = (): Promise<unknown> => {
-      ready ??= Promise.allSettled([waitUntilReady()]);
-      return ready;
-    };
     this.history = new RunHistory(context);
     this.#context = {
       ...context,
@@ -65,7 +60,7 @@ export class Schedules {
       pacer,
       savedRuns,
       unsaved: new Table(),
-      whenReady,
+      whenReady: untilSettled(waitUntilReady),
     };
   }
 
@@ -156,6 +151,18 @@ export class Schedules {
     this.#timetables.keepNewest(timetablesMax);
     return timetable;
   }
+}
+
+/** Shares one call of `start` among all callers, and returns `null` once it has settled. */
+function untilSettled(start: () => Promise<void>): () => Promise<void> | null {
+  let pending: Promise<void> | null | undefined;
+  const onSettled = (): void => {
+    pending = null;
+  };
+  return () => {
+    if (pending === undefined) pending = start().then(onSettled, onSettled);
+    return pending;
+  };
 }
 
 function retriesOf(retries: unknown): number {
