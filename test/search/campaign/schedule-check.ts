@@ -4,15 +4,18 @@
  * - `schedule-lock`: each run holds the job's lock, and no other run is in progress under it.
  * - `schedule-once`: no attempt starts twice, too early, or without being due.
  * - `schedule-done`: a run is retried until it succeeds, has no attempts left, or the next is due.
+ * - `schedule-reported`: a warning reports each expected run that does not start, and each failure.
  */
 
 import type { ScheduledRun } from '../../../src/peer/api/schedule.ts';
 import { recordName } from '../../../src/peer/jobs/records/record-names.ts';
+import type { CrashRetry } from '../../../src/peer/jobs/schedules/crash-retries.ts';
 import type { Attempt } from '../../../src/peer/jobs/schedules/next-step.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Claim, CoreView } from '../../../src/sim/model/core-view.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import { DueRunCheck, reportMs } from './due-run-check.ts';
 import { isAlive, reach } from './job-terms.ts';
 import type { JudgedRun } from './judged-run.ts';
 import { SavedRunCheck } from './saved-run-check.ts';
@@ -51,6 +54,8 @@ interface Caller extends Settings {
   /** The due time in the record that it has last seen; `null` before its first read. */
   seen: number | null;
   claim: Claim | null;
+  /** The record that its latest attempt has replaced. */
+  replaced: Attempt | null;
   /** In true time: until when it has had a reason to do nothing. */
   excusedAt: number;
 }
@@ -58,6 +63,7 @@ interface Caller extends Settings {
 export interface Start extends ScheduledRun {
   readonly caller: Caller;
   readonly atMs: number;
+  readonly afterCrash: CrashRetry | null;
   state: 'working' | 'succeeded' | 'failed';
 }
 
@@ -67,6 +73,7 @@ export class ScheduleCheck {
   readonly #run: JudgedRun;
   readonly #name: string;
   readonly #saved: SavedRunCheck;
+  readonly #dueRuns: DueRunCheck;
   readonly #callers = new Map<string, Caller>();
   readonly #starts: Start[] = [];
   /** So many of the starts came before the record was last lost. */
@@ -77,6 +84,8 @@ export class ScheduleCheck {
   #isFromFile = false;
   /** When each start and each outcome was first written, in true time. */
   readonly #writtenAt = new Map<string, number>();
+  /** The earliest due time that any instance has waited for. */
+  #firstDue = Infinity;
   #harmedUntil = 0;
   /** A closing peer does not release the lock of work that hangs, so that lock must expire. */
   #keptUntil = 0;
@@ -85,6 +94,7 @@ export class ScheduleCheck {
     this.#run = run;
     this.#name = name;
     this.#saved = new SavedRunCheck(run, name);
+    this.#dueRuns = new DueRunCheck(run, name);
     const model = runStateOfSim.get(run.sim)?.checks?.model;
     if (model === undefined) throw new Error('A schedule story requires the checks to be enabled');
     const callerOf = ({ host }: CoreView): Caller | undefined => this.#callers.get(host.name);
@@ -96,6 +106,8 @@ export class ScheduleCheck {
     const reads = new WeakSet<CoreView>();
     model.recording.push((core, call) => {
       const caller = callerOf(core);
+      // The same claim also reads and writes the record of the expected first run.
+      if (call.name === recordName('next', name)) calls.delete(core);
       if (caller === undefined || call.name !== recordName('last', name)) return;
       calls.set(core, call.claim);
       if (call.type === 'read') reads.add(core);
@@ -131,6 +143,11 @@ export class ScheduleCheck {
 
   onCall(process: SimProcess, settings: Settings): void {
     const calledAt = process.wall();
+    this.#dueRuns.watch(process);
+    this.#firstDue = Math.min(
+      this.#firstDue,
+      dueOf({ process, second: settings.second }) + periodMs,
+    );
     this.#callers.set(process.id, {
       ...settings,
       process,
@@ -139,6 +156,7 @@ export class ScheduleCheck {
       lostUpTo: 0,
       seen: null,
       claim: null,
+      replaced: null,
       excusedAt: this.#run.sim.now,
     });
   }
@@ -176,19 +194,33 @@ export class ScheduleCheck {
     const earlier = this.#starts.slice(this.#forgotten).findLast((it) => +it.due === due);
     this.#check('once', attempt > (earlier?.attempt ?? 0), `${what} again`);
     this.#check('once', !peer.status().state.startsWith('clos'), `${what} after close()`);
+    this.#dueRuns.onStart(due);
+    const expected = caller.replaced?.next ?? due;
+    for (let skipped = due - periodMs; skipped >= expected; skipped -= periodMs)
+      this.#dueRuns.require(skipped);
     const isOrphan = earlier !== undefined && !isAlive(sim, earlier.caller.process);
     const isLate = due <= caller.calledAt;
     reach(sim, 'an attempt followed a crash', isOrphan && earlier.state === 'working');
     reach(sim, 'an attempt began beside paused work', !!earlier && this.#isPaused(earlier.caller));
     reach(sim, 'a new instance continued a due time', isOrphan && isLate);
     reach(sim, 'a new instance caught up', attempt === 1 && isLate);
-    const start: Start = { ...given, caller, atMs: sim.now, state: 'working' };
+    const afterCrash = attempt > 1 ? crashRetryAfter(caller, caller.replaced) : null;
+    const start: Start = { ...given, afterCrash, caller, atMs: sim.now, state: 'working' };
     this.#starts.push(start);
     return start;
   }
 
-  /** Fails the run if an instance is idle for too long beside an open due time. Call it often. */
-  look(): void {
+  /** The retries that follow a crash and are in progress. */
+  get crashRetries(): readonly Start[] {
+    return this.#starts.filter((start) => start.afterCrash !== null && this.#works(start));
+  }
+
+  /**
+   * Fails the run if an instance is idle for too long beside an open due time. Call it often.
+   *
+   * @param crashRetries those of all jobs
+   */
+  look(crashRetries: readonly Start[]): void {
     const { sim } = this.#run;
     this.#saved.look();
     const isBusy = this.#starts.some((start) => {
@@ -202,14 +234,18 @@ export class ScheduleCheck {
       const { claim, process } = caller;
       if (!isAlive(sim, process) || process.signal.aborted) continue;
       const due = dueOf(caller);
-      const allowedMs = this.#allowedMs(caller, due);
+      const startMs = this.#allowedMs(caller, due);
+      const owesReport = startMs === Infinity && this.#isUnreported(caller, due);
+      const allowedMs = owesReport ? reportMs : startMs;
       const asks = claim !== null && [...claim.core.claims.values()].includes(claim);
       const mayWait = asks && sim.now < Math.max(this.#harmedUntil, this.#keptUntil);
-      const isHindered = mayWait || this.#isPaused(caller);
+      const isHindered =
+        mayWait || this.#isPaused(caller) || this.#awaitsTurn(caller, crashRetries);
       if (allowedMs === Infinity || isBusy || isHindered || !process.peer.health().ready)
         caller.excusedAt = Math.max(caller.excusedAt, sim.now);
       const idleMs = Math.round(Math.min(sim.now - caller.excusedAt, process.wall() - due));
       if (idleMs <= allowedMs + promptMs) continue;
+      if (owesReport) this.#dueRuns.require(due);
       const what = `${process.id} leaves ${due} unfinished for ${idleMs} ms`;
       this.#check('done', false, `${what}. The record is ${JSON.stringify(this.#record)}`);
     }
@@ -220,7 +256,8 @@ export class ScheduleCheck {
     const last = this.#recordFor(caller);
     if (due <= caller.lostUpTo || (last !== null && last.fire > due)) return Infinity;
     if (last === null || last.fire < due) {
-      return due > caller.owesAfter || this.#catchesUp(caller, due) ? 0 : Infinity;
+      const catchesUp = this.#catchesUp(caller, due, this.#isProvablyUnstarted(caller, due));
+      return due > caller.owesAfter || catchesUp ? 0 : Infinity;
     }
     const hasRetry = last.attempt < attemptsOf(caller, last);
     if (last.end === null && due > caller.owesAfter) return 0;
@@ -231,10 +268,28 @@ export class ScheduleCheck {
     return last.end === null ? 0 : pauseAfter(last) + headStartOf(caller, last);
   }
 
+  /** Whether a retry may wait for that of a different job (rule 15.32). */
+  #awaitsTurn(caller: Caller, crashRetries: readonly Start[]): boolean {
+    const last = this.#recordFor(caller);
+    const own = crashRetryAfter(caller, last);
+    if (own === null || last?.fire !== dueOf(caller)) return false;
+    return crashRetries.some(({ afterCrash, caller: { process } }) => {
+      return process === caller.process && [own, afterCrash].includes('exclusive');
+    });
+  }
+
+  /** Whether the record expects a run that has neither started nor been reported. */
+  #isUnreported(caller: Caller, due: number): boolean {
+    const last = this.#recordFor(caller);
+    if (last === null || due <= caller.lostUpTo) return false;
+    return (last.fire === due || last.next <= due) && !this.#dueRuns.isAccountedFor(due);
+  }
+
   #onAttempt(caller: Caller, { attempt, fire, retries }: Attempt): void {
     const { sim } = this.#run;
     const last = this.#recordFor(caller);
     const what = `${caller.process.id} writes attempt ${attempt} of ${fire}`;
+    caller.replaced = last;
     // A retry outlasts a change of the cron expression (rule 15.15).
     const isRetry = last?.fire === fire && caller.process.wall() < last.next;
     const isDue = isRetry || fire === dueOf(caller);
@@ -245,7 +300,8 @@ export class ScheduleCheck {
     this.#check('done', retries >= allowed, `${what}, with ${retries} of ${allowed} retries`);
     reach(sim, 'a record from a wrong clock was ignored', last !== this.#record);
     if (last === null || last.fire < fire) {
-      const isOpen = fire > caller.calledAt || this.#catchesUp(caller, fire);
+      const isUnstarted = fire >= this.#firstDue && !this.#dueRuns.hasStarted(fire);
+      const isOpen = fire > caller.calledAt || this.#catchesUp(caller, fire, isUnstarted);
       this.#check('once', isOpen, `${what}, which was due before its call`);
       this.#check('done', attempt === 1, `${what} as the first attempt`);
       reach(sim, 'a late run followed skipped due times', last !== null && last.next < fire);
@@ -273,6 +329,8 @@ export class ScheduleCheck {
     const mayFail = state === 'working' || begunAt < this.#harmedUntil;
     const isTrue = end?.outcome === state || (end?.outcome === 'failed' && mayFail);
     this.#check('done', isTrue, `attempt ${attempt} of ${fire} is ${end?.outcome}, but ${state}`);
+    const isReported = end?.outcome !== 'failed' || this.#dueRuns.hasFailed(fire);
+    this.#check('reported', isReported, `attempt ${attempt} of ${fire} failed without a warning`);
   }
 
   #onRecord(caller: Caller, record: Attempt | null): void {
@@ -292,10 +350,22 @@ export class ScheduleCheck {
     for (const caller of this.#callers.values()) caller.lostUpTo = caller.seen ?? 0;
   }
 
-  #catchesUp(caller: Caller, due: number): boolean {
+  /**
+   * Whether the voters would know of a start (rule 15.29). Shutdown notes and first runs are not
+   * modeled here. default-jobs.ts requires those starts.
+   */
+  #isProvablyUnstarted(caller: Caller, due: number): boolean {
+    if (this.#recordFor(caller) === null) return false;
+    const { discovery } = caller.process.peer.status();
+    return !discovery || (discovery.foundedAt ?? Infinity) < due;
+  }
+
+  #catchesUp(caller: Caller, due: number, isUnstarted: boolean): boolean {
     const agoMs = caller.calledAt - due;
     const last = this.#recordFor(caller);
-    const agoMsMax = caller.catchUp ?? (caller.retries > 0 && last !== null ? graceMs : 0);
+    const isOwed = isUnstarted && (last?.missed ?? 0) < due;
+    const hasGrace = isOwed || (caller.retries > 0 && last !== null);
+    const agoMsMax = caller.catchUp ?? (hasGrace ? graceMs : 0);
     return agoMs >= 0 && agoMs < agoMsMax && (last?.next ?? due) <= due;
   }
 
@@ -312,12 +382,12 @@ export class ScheduleCheck {
     return this.#run.sim.node(process.id).isPaused;
   }
 
-  #check(promise: 'lock' | 'once' | 'done', isTrue: boolean, message: string): void {
+  #check(promise: 'lock' | 'once' | 'done' | 'reported', isTrue: boolean, message: string): void {
     this.#run.check(`schedule-${promise}`, isTrue, `Job ${this.#name}: ${message}`);
   }
 }
 
-function dueOf({ process, second }: Caller): number {
+function dueOf({ process, second }: Pick<Caller, 'process' | 'second'>): number {
   const offsetMs = second * 1_000;
   return Math.floor((process.wall() - offsetMs) / periodMs) * periodMs + offsetMs;
 }
@@ -332,6 +402,11 @@ function attemptsOf({ calledAt, catchUp = 0, retries }: Caller, last: Attempt): 
   return (
     1 + allowed + (allowed > 0 ? freeAttemptsOf(last) : 0) + Number(last.hasExtraAttempt ?? isOwed)
   );
+}
+
+function crashRetryAfter(caller: Caller, last: Attempt | null): CrashRetry | null {
+  if (!last?.end || (!last.end.isCrash && freeAttemptsOf(last) < freeInterruptionsMax)) return null;
+  return last.attempt === 1 && attemptsOf(caller, last) > 2 ? 'shared' : 'exclusive';
 }
 
 function freeAttemptsOf({ interruptions = 0 }: Attempt): number {

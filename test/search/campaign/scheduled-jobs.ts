@@ -74,7 +74,8 @@ export class ScheduledJobs {
     const { sim } = this;
     const watch = async (): Promise<void> => {
       while (!this.#ending.signal.aborted) {
-        for (const { check } of this.#jobs) check.look();
+        const crashRetries = this.#jobs.flatMap(({ check }) => check.crashRetries);
+        for (const { check } of this.#jobs) check.look(crashRetries);
         await sim.sleep(250);
       }
     };

@@ -7,6 +7,7 @@ import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Process } from '../../../src/sim/world/process.ts';
 import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { DueRunCheck } from './due-run-check.ts';
 import { isAlive } from './job-terms.ts';
 import { runFilesOf } from './saved-run-check.ts';
 
@@ -20,21 +21,25 @@ class Job {
   fails = false;
   readonly starts: { readonly due: number; readonly attempt: number }[] = [];
   readonly #run: DeployedRun;
+  readonly #dueRuns: DueRunCheck;
   readonly #schedules = new Map<Schedule, SimProcess>();
 
   constructor(run: DeployedRun) {
     this.#run = run;
+    this.#dueRuns = new DueRunCheck(run, 'bill');
   }
 
   async deploy(count: number = this.#run.sim.random.pick([1, 2, 3])): Promise<void> {
     await this.#run.warm(count);
     this.#run.deployment.run((process) => {
+      this.#dueRuns.watch(process);
       const schedule = process.peer.schedule(
         'bill',
         this.when,
         ({ attempt, due }) => {
           const isRepeat = this.starts.some((it) => it.due === +due && it.attempt === attempt);
           this.#run.check('schedule-once', !isRepeat, `Attempt ${attempt} of ${+due} is repeated`);
+          this.#requireRunsBefore(+due);
           this.starts.push({ due: +due, attempt });
           if (this.fails) throw new Error('The work fails');
         },
@@ -71,6 +76,14 @@ class Job {
   async stop(): Promise<void> {
     const running = [...this.#schedules].filter(([, it]) => isAlive(this.#run.sim, it));
     await Promise.all(running.map(([schedule, { sleep }]) => sleep(0).then(schedule.stop)));
+  }
+
+  /** Each due time since the previous start must have been reported. */
+  #requireRunsBefore(due: number): void {
+    const { starts, when } = this;
+    if (typeof when !== 'number') return;
+    const previous = starts.at(-1)?.due ?? due;
+    for (let each = previous + when; each < due; each += when) this.#dueRuns.require(each);
   }
 }
 

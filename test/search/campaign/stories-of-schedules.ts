@@ -7,6 +7,7 @@ import { type JobGoal, reach } from './job-terms.ts';
 import type { Run } from './run.ts';
 import { runFilesOf } from './saved-run-check.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
+import { storiesOfDueRuns } from './stories-of-due-runs.ts';
 import { close } from './stories-of-ordinary-days.ts';
 import { storiesOfSavedRuns } from './stories-of-saved-runs.ts';
 import { singleJobs } from './stories-of-single-jobs.ts';
@@ -129,6 +130,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   },
   ...singleJobs,
   ...storiesOfSavedRuns,
+  ...storiesOfDueRuns,
 };
 
 export const storiesOfSchedules: Readonly<Record<string, Story>> = {
