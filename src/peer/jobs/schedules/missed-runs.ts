@@ -1,5 +1,6 @@
 /** Finds the due times of one schedule that have not started, and reports each once (rule 15.31). */
 
+import type { StoredRecord } from '../../../protocol/model/record.ts';
 import { OverloadedError } from '../../api/errors.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import type { LastRun } from '../records/last-run.ts';
@@ -40,15 +41,21 @@ export class MissedRuns {
   }
 
   /** Reads the expected first run, if the job has no attempt yet. */
-  async read({ calledAt, lock, stop }: StepContext, last: LastRun | null): Promise<void> {
-    const { options, records, runtime } = this.#context;
-    const { name, timetable } = this.#job;
+  async read(stepContext: StepContext, last: LastRun | null): Promise<void> {
+    const { options, runtime } = this.#context;
+    const { due } = this.#job.timetable(runtime.wall());
     if (last?.next !== undefined) this.#first = {};
-    else if (this.#first === undefined || timetable(runtime.wall()).due <= calledAt) {
-      if (options.isAlone) return;
-      const read = await records.read(lock, recordName('next', name), stop).catch(ignoreIfFull);
-      this.#first = JSON.parse(read?.record?.value ?? '{}');
+    else if (!options.isAlone && (this.#first === undefined || due <= stepContext.calledAt)) {
+      this.#first = JSON.parse((await this.#readFirst(stepContext))?.value ?? '{}');
     }
+  }
+
+  async #readFirst({ lock, stop }: StepContext): Promise<StoredRecord | null | undefined> {
+    const { mesh, options, records } = this.#context;
+    const name = recordName('next', this.#job.name);
+    // The only voter has just served this step's other read, so it has all records.
+    if (mesh.voters.every((voter) => voter === options.id)) return records.start(name).known;
+    return (await records.read(lock, name, stop).catch(ignoreIfFull))?.record;
   }
 
   /** Returns whether the run was expected, and has provably not started (rule 15.29). */
@@ -63,7 +70,7 @@ export class MissedRuns {
     const { runtime, warner } = this.#context;
     const { name } = this.#job;
     const first = this.#firstMissed(last, due);
-    this.#first = {};
+    this.#first = {}; // this attempt's record replaces the expected first run
     if (first >= due) return false;
     warner.warnSeldom(missedWarning(name, first, due), name);
     const wasRunning = last !== null && last.startedAt + (last.end?.afterMs ?? 0) > first;
