@@ -28,7 +28,7 @@ export class RunFiles {
 
   /** Returns the `Directory` through which one process accesses the files. */
   directoryOf(actor: Actor): Directory {
-    const later = <T>(call: FileCall, name: string, act: (place: Place) => T): Promise<T> => {
+    const later = async <T>(call: FileCall, name: string, act: (place: Place) => T): Promise<T> => {
       this.onCall(actor, call, name);
       return this.#later(actor, call, () => act(this.#locate(name)));
     };

@@ -46,7 +46,6 @@ export const storiesOfDueRuns: Readonly<Record<string, DeployedStory>> = {
     async (run, jobs) => {
       const { random } = run.sim;
       const files = filesOf(run);
-      rejectInsteadOfThrowing(files);
       const failing = random.pick([['write'], ['create', 'write', 'flush', 'rename', 'remove']]);
       const breakDisk = (): void => {
         files.onCall = (_, call) => {
@@ -165,20 +164,6 @@ async function start(
   const spread = run.sim.random.pick([0, 0.02, 3]);
   await Promise.all(nodes.map((node) => run.pass(0, spread).then(() => node.restart())));
   await run.until(() => nodes.every(isReady), 120);
-}
-
-/** An error from `onCall` is thrown synchronously, but a real directory returns a rejection. */
-function rejectInsteadOfThrowing(files: RunFiles): void {
-  const directoryOf = files.directoryOf.bind(files);
-  files.directoryOf = (actor) => {
-    const directory = directoryOf(actor);
-    return {
-      ...directory,
-      flush: async (name) => directory.flush(name),
-      remove: async (name) => directory.remove(name),
-      rename: async (from, to) => directory.rename(from, to),
-    };
-  };
 }
 
 function filesOf({ sim }: DeployedRun): RunFiles {
