@@ -1,4 +1,4 @@
-/** Jobs without retries that share one due time, so that a story can restart instances around it. */
+/** Jobs without retries that share one due time, around which a story restarts instances. */
 
 import type { Schedule, ScheduledRun } from '../../../src/peer/api/schedule.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
@@ -131,7 +131,8 @@ export class DefaultJobs {
     }
     runs.require(due);
     if (incident === 'lost-saves') return;
-    const what = `${due} has ${isUnstarted ? 'not ' : ''}started, with ${skips} job-skipped warnings`;
+    const verb = isUnstarted ? 'has not started' : 'has started';
+    const what = `${due} ${verb}, with ${skips} job-skipped warnings`;
     this.#check('reported', skips <= (isUnstarted ? 1 : 0), job, what);
     if (unfinished.has(due))
       this.#check('reported', runs.hasFailed(due), job, `${due} crashed without a warning`);

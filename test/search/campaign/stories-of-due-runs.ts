@@ -138,7 +138,7 @@ async function crash(run: DeployedRun, jobs: DefaultJobs): Promise<Incident> {
   return isLost && !run.isFolder ? 'lost-history' : 'crash';
 }
 
-/** Waits for a moment before the due time, while the runs are being recorded, or during the work. */
+/** Waits for a moment before the due time, while the runs are recorded, or during the work. */
 function nearDueTime(run: DeployedRun, jobs: DefaultJobs): Promise<void> {
   const offsetsMs = [-run.ms(0, 15), -run.ms(0, 2), run.ms(0, 0.02) - 5, run.ms(0, 3)];
   return jobs.at(run.sim.random.pick(offsetsMs));

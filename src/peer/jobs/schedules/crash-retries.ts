@@ -11,8 +11,8 @@ import type { Runtime } from '../../runtime/runtime.ts';
 export type CrashRetry = 'exclusive' | 'shared';
 
 /**
- * Returns how long the retry of an attempt may wait, because the running one may be hung. A repeated
- * crash justifies waiting for a long job.
+ * Returns how long the retry of an attempt may wait, because the running one may be hung. A
+ * repeated crash justifies waiting for a long job.
  */
 export function crashWaitMsMax(attempt = 1): number {
   return attempt === 1 ? 300_000 : 3_600_000;

@@ -1,4 +1,4 @@
-/** Finds the due times of one schedule that have not started, and reports each once (rule 15.31). */
+/** Finds a schedule's due times that have not started, and reports each once (rule 15.31). */
 
 import type { StoredRecord } from '../../../protocol/model/record.ts';
 import { OverloadedError } from '../../api/errors.ts';
