@@ -85,8 +85,9 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     ...deployed('a new instance continued a due time', [1], async (run, jobs) => {
       const old = run.pick('voter');
       jobs.release = { catchUp: 0 };
-      jobs.jump(old, -5_000);
-      await jobs.atSecond(old, 56);
+      // Start the run only after the new instance has looked twice and reported it (rule 15.31).
+      jobs.jump(old, -15_000);
+      await jobs.atSecond(old, 46);
       run.deployment.add({ boot: 250 });
       await jobs.at('work', 'retried');
       await close(run, old);
