@@ -12,7 +12,7 @@ import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
 import { awaitIfImport } from './hooks-thread.ts';
-import { guardWith, type Patch, patch, patchOwn } from './patch.ts';
+import { guardWith, isCallable, type Patch, patch, patchOwn } from './patch.ts';
 import { awaitIfAddon } from './pool-work.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
 import { currentApplication, currentRun } from './run-context.ts';
@@ -69,17 +69,20 @@ export function requireOwnPeer(owner: Application): void {
 export const virtualSockets: WeakSet<Socket> = new WeakSet();
 
 /** Guards writes to a connection from before the run. Standard streams have an `fd`. */
-export function patchSocketWrites(): Patch {
-  const guard = guardWith(Socket.prototype.write, {
-    apply: (target, socket, args) => {
-      if (isInService() && socket.fd === undefined && !virtualSockets.has(socket)) {
-        const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
-        throw reportEscape({ label: 'net.Socket#write', instead });
-      }
-      return Reflect.apply(target, socket, args);
-    },
+export function patchSocketWrites(): Patch[] {
+  return (['write', 'end'] as const).map((method) => {
+    const guard = guardWith(Socket.prototype[method], {
+      apply: (target, socket, args) => {
+        if (isInService() && socket.fd === undefined && !virtualSockets.has(socket)) {
+          const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
+          if (method === 'write' || (args[0] && !isCallable(args[0])))
+            throw reportEscape({ label: `net.Socket#${method}`, instead });
+        }
+        return Reflect.apply(target, socket, args);
+      },
+    });
+    return patchOwn(Socket.prototype, method, guard);
   });
-  return patchOwn(Socket.prototype, 'write', guard);
 }
 
 /** Guards the method that all zlib streams inherit. Synchronous use of such an object skips it. */

@@ -103,6 +103,10 @@ function network(): readonly GuardedName[] {
     ...named(dgram, { prefix: 'dgram.', instead }, ['createSocket']),
     ...named(dns, { prefix: 'dns.', instead }, queries(dns)),
     ...named(dnsPromises, { prefix: 'dns.promises.', instead }, queries(dnsPromises)),
+    // Creating a resolver is allowed, because a client may create one that it never uses.
+    ...[dns.Resolver, dnsPromises.Resolver].flatMap(({ prototype }) =>
+      named(prototype, { prefix: 'dns.Resolver#', instead }, queries(prototype)),
+    ),
   ];
 }
 
@@ -144,7 +148,9 @@ function pool(): readonly GuardedName[] {
   const instead = realWorkAdvice;
   const { subtle } = crypto.webcrypto;
   const subtleNames = functionsOf(Object.getPrototypeOf(subtle), /^(?!constructor)/);
+  const webAssembly = Reflect.get(globalThis, 'WebAssembly') ?? {};
   return [
+    ...named(webAssembly, { prefix: 'WebAssembly.', instead }, ['compile', 'instantiate']),
     ...named(zlib, { prefix: 'zlib.', instead }, withSyncForm(zlib)),
     ...named(crypto, { prefix: 'crypto.', instead }, [...withSyncForm(crypto), 'sign', 'verify']),
     ...named(

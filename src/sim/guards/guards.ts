@@ -99,7 +99,7 @@ function patchAll(): readonly Patch[] {
       if (isCallable(owner[name])) made.push(patch(owner, name, clearing(owner[name])));
     }
   }
-  made.push(...patchProcess(), patchRequire(), patchSocketWrites(), patchZlibStreams());
+  made.push(...patchProcess(), patchRequire(), ...patchSocketWrites(), patchZlibStreams());
   made.push(patchAgentNames(), patchHooksThread(), patchServerClose());
   stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.

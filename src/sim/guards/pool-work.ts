@@ -4,8 +4,10 @@ import asyncHooks, { AsyncResource, createHook, type HookCallbacks } from 'node:
 import { stackOf } from '../call-site.ts';
 import { isCallable } from './patch.ts';
 import { type Clock, currentRun, enterRun, runIn } from './run-context.ts';
-import type { StandIn } from './stand-in.ts';
+import type { StandIn, StandInCall } from './stand-in.ts';
 import { VirtualTimer } from './virtual-timers.ts';
+
+declare const WebAssembly: Record<'Instance' | 'Module', new (...args: unknown[]) => object>;
 
 /** A task takes some virtual time, so that a loop that polls a file lets that time advance. */
 const taskMs = 0.01;
@@ -20,6 +22,8 @@ const handleMethods =
 
 /** Returns the simulated version of the function with this guard label, if it uses the pool. */
 export function poolStandIn(label: string): StandIn | undefined {
+  if (label === 'WebAssembly.compile') return compile;
+  if (label === 'WebAssembly.instantiate') return instantiate;
   const standIn = inPool(label);
   if (label === 'fs.promises.open')
     return async (call, ...args) => withPoolMethods(Object(await standIn(call, ...args)));
@@ -36,6 +40,18 @@ export function poolStandIn(label: string): StandIn | undefined {
     return (call, ...args) =>
       isCallable(args.at(-1)) ? standIn(call, ...args) : call.real(...args);
   return fileCall.test(label) || computation.test(label) ? standIn : undefined;
+}
+
+/** Compiles synchronously. A package compiles only once, so this must take no virtual time. */
+async function compile(_: StandInCall, ...args: unknown[]): Promise<unknown> {
+  return new WebAssembly.Module(...args);
+}
+
+async function instantiate(_: StandInCall, ...args: unknown[]): Promise<unknown> {
+  const [source, imports, options] = args;
+  if (source instanceof WebAssembly.Module) return new WebAssembly.Instance(source, imports);
+  const module = new WebAssembly.Module(source, options);
+  return { module, instance: new WebAssembly.Instance(module, imports) };
 }
 
 function inPool(label: string): StandIn {

@@ -2,6 +2,8 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import crypto from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import dns from 'node:dns';
 import fs from 'node:fs/promises';
 import { Socket } from 'node:net';
 import timers from 'node:timers/promises';
@@ -142,9 +144,22 @@ describe('a run fails', () => {
     ['a bug', (sim) => sim.request(() => expect.fail('a bug')).catch(() => {})],
     ['a bug', () => setTimeout(bug, 5)],
     ['a bug', () => timers.setTimeout(5).then(bug)],
+    ['net.Socket#end', () => new Socket().end('PING')],
   ])('with its seed and "%s" after unawaited call %#', async (text, call) => {
     const failure = await errorOf(inProcess((sim) => void call(sim), { seeds: [7] }));
     expect(failure).toMatchObject({ seed: 7, cause: { message: expect.stringContaining(text) } });
+  });
+
+  test.each([dns, dns.promises])('if a process queries DNS with resolver %#', async (api) => {
+    const server = createSocket('udp4');
+    await new Promise((resolve) => server.bind(0, '127.0.0.1', resolve));
+    onTestFinished(() => server.close());
+    const run = inProcess(() => {
+      const resolver = new api.Resolver();
+      resolver.setServers([`127.0.0.1:${server.address().port}`]);
+      resolver.resolve4('db.invalid', () => {});
+    });
+    await expect(run).rejects.toThrow('dns.Resolver#resolve4');
   });
 
   test('if a process uses a real peer', async () => {

@@ -11,6 +11,7 @@ import { runSim } from '../../../src/sim/index.ts';
 
 const { privateKey } = crypto.generateKeyPairSync('ed25519');
 const data = Buffer.from('data');
+const wasm = Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0);
 
 async function readHandle() {
   const file = await fs.promises.open('LICENSE');
@@ -28,6 +29,12 @@ test.each([
   ['a synchronous signature', () => crypto.sign(null, data, privateKey)],
   ['gzip', () => promisify(zlib.gzip)(data)],
   ['a synchronous zlib object', () => new zlib.Gzip()._processChunk(data, zlib.constants.Z_FINISH)],
+  ['WebAssembly bytes', async () => Object.keys(await WebAssembly.instantiate(wasm)).sort()],
+  [
+    'a WebAssembly module',
+    () => WebAssembly.compile(wasm).then(WebAssembly.instantiate).then(String),
+  ],
+  ['invalid WebAssembly', () => WebAssembly.compile(data).catch(({ name }) => name)],
   ['a native addon', async () => bcrypt.compare('a', await bcrypt.hash('a', 8))],
 ])('%s gives the real result within a virtual millisecond', async (_what, work) => {
   const expected = await work();
