@@ -12,6 +12,7 @@ import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
 import { awaitIfImport } from './hooks-thread.ts';
+import { copiesPackageImports } from './module-copies.ts';
 import { guardWith, isCallable, type Patch, patch, patchOwn } from './patch.ts';
 import { awaitIfAddon } from './pool-work.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
@@ -62,8 +63,16 @@ export function detectEscapes(): () => void {
  */
 export function requireOwnPeer(owner: Application): void {
   if (!owner.hasCreatedPeer || currentApplication() === owner) return;
-  const instead = currentApplication() ? peerAdvice : 'make this call inside node.run()';
+  const instead = currentApplication() ? sharedPeerAdvice() : 'make this call inside node.run()';
   reportEscape({ label: "a different process's peer", instead });
+}
+
+function sharedPeerAdvice(): string {
+  if (copiesPackageImports || currentApplication()?.modules === undefined) return peerAdvice;
+  return (
+    `${peerAdvice}. If a package imports your files, as @fastify/autoload does, use Node 22.15 ` +
+    `or later: on Node ${process.versions.node}, all processes share those files`
+  );
 }
 
 export const virtualSockets: WeakSet<Socket> = new WeakSet();

@@ -5,7 +5,7 @@
  * An ES module is copied by adding the process's tag to its URL. Node cannot unload such a copy.
  */
 
-import Module, { createRequire } from 'node:module';
+import Module, { createRequire, type ResolveHookContext } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isInPackage } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
@@ -22,11 +22,12 @@ type Exports = Record<string, unknown>;
 const hooks = String.raw`
 const then = (value, use) => (value.then ? value.then(use) : use(value));
 
-export function resolve(specifier, context, next) {
-  const tag = /lockmesh-process=\d+$/.exec(context.parentURL)?.[0];
+export function resolve(specifier, context, next, callerTag) {
+  const tag = /lockmesh-process=\d+$/.exec(context.parentURL)?.[0] ?? callerTag;
   if (!tag || /^lockmesh(\/|$)/.test(specifier)) return next(specifier, context);
   return then(next(specifier, context), (found) => {
     if (!found.url.startsWith('file:') || found.url.includes('/node_modules/')) return found;
+    if (found.url.endsWith(tag)) return found;
     return { ...found, url: found.url + (found.url.includes('?') ? '&' : '?') + tag };
   });
 }
@@ -48,7 +49,7 @@ const loader: {
 const listenersUrl = dataUrl('export default new Map()');
 
 let preparing: Promise<Map<number, () => void>> | undefined;
-const tags = new WeakMap<Application, number>();
+const tags = new WeakMap<Application, string>();
 let lastId = 0;
 
 interface Importer {
@@ -60,8 +61,8 @@ interface Importer {
 /** Imports a module. Virtual time stands still while Node reads files, but not while they run. */
 export function importCopy(url: URL, { application, kernel, run }: Importer): Promise<Exports> {
   const id = ++lastId;
-  const tag = `lockmesh-process=${tags.get(application) ?? id}`;
-  if (!tags.has(application)) tags.set(application, id);
+  const tag = tags.get(application) ?? `lockmesh-process=${id}`;
+  tags.set(application, tag);
   application.modules ??= new Map();
   const linking: Run = { ...run, isLinking: true };
 
@@ -104,13 +105,27 @@ export function importCopy(url: URL, { application, kernel, run }: Importer): Pr
   });
 }
 
-/** Registers the hooks. They stay, but change only URLs that have one of the two queries. */
+/** Registers the hooks. They stay, but change only the imports of simulated processes. */
 async function prepare(): Promise<Map<number, () => void>> {
-  if (loader.registerHooks)
-    loader.registerHooks({ resolve: (await import(dataUrl(hooks))).resolve });
-  else loader.register(dataUrl(hooks));
+  if (loader.registerHooks) {
+    const { resolve } = await import(dataUrl(hooks));
+    loader.registerHooks({
+      resolve: (specifier: string, context: ResolveHookContext, next: unknown) =>
+        resolve(specifier, context, next, callerTagOf(context)),
+    });
+  } else loader.register(dataUrl(hooks));
   return (await import(listenersUrl)).default;
 }
+
+/** A service's file is copied even if a package imports it, as `@fastify/autoload` does. */
+function callerTagOf({ conditions, parentURL }: ResolveHookContext): string | undefined {
+  const application = currentApplication();
+  if (!application || !parentURL?.includes('/node_modules/')) return undefined;
+  return [...conditions].includes('import') ? tags.get(application) : undefined;
+}
+
+/** Hooks that run in a separate thread cannot tell which process has called a package. */
+export const copiesPackageImports: boolean = loader.registerHooks !== undefined;
 
 const formats = new Map<string, string>();
 

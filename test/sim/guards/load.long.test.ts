@@ -1,5 +1,6 @@
 /** `load` with Node's own module loader, and the built package. */
 
+import Module from 'node:module';
 import { expect, test } from 'vitest';
 import { firstLock } from '../../support/first-lock.ts';
 import { save } from '../../system/recipes/frameworks.ts';
@@ -91,4 +92,16 @@ test.each([
     'node_modules/@a/count/index.js': 'exports.value = 0;',
   };
   expect(await simulate(files, { copy })).toMatch(expected);
+});
+
+test("a package imports the caller's copy, or the error names the Node version", async () => {
+  const output = await simulate({
+    'app.mjs': `import scan from 'scan';
+      const { peer } = await scan(new URL('peer.mjs', import.meta.url).href);
+      await peer.withLock('x', Date);`,
+    'peer.mjs': `import { createPeer } from 'lockmesh';
+      export const peer = await createPeer({ discover: undefined });`,
+    'node_modules/scan/index.js': 'module.exports = (url) => import(url);',
+  });
+  expect(output).toMatch(Module.registerHooks ? /^3 grants\n$/ : /use Node 22.15 or later/);
 });
