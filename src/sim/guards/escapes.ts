@@ -27,6 +27,8 @@ const savedTimer: RefusedCall = {
   instead:
     'import the module that saves it only through the load() function passed to your program, ' +
     'or look the function up at each call',
+  insteadInPackage:
+    'import the package only in files that load() imports, and not in the test itself, or mock it',
 };
 
 /** The frames between a timer's creation and the code that asked for it. */
@@ -84,8 +86,9 @@ export function patchSocketWrites(): Patch[] {
       apply: (target, socket, args) => {
         if (isInService() && socket.fd === undefined && !virtualSockets.has(socket)) {
           const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
+          const insteadInPackage = `create the client inside your program, or ${mockAdvice}`;
           if (method === 'write' || (args[0] && !isCallable(args[0])))
-            throw reportEscape({ label: `net.Socket#${method}`, instead });
+            throw reportEscape({ label: `net.Socket#${method}`, instead, insteadInPackage });
         }
         return Reflect.apply(target, socket, args);
       },

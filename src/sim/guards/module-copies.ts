@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { isInPackage } from '../call-site.ts';
 import type { Application } from '../world/application.ts';
 import type { Kernel } from '../world/kernel.ts';
+import { packageOf } from './package-name.ts';
 import { guardWith, type Patch, patch } from './patch.ts';
 import { currentApplication, enterRun, type Run, runIn } from './run-context.ts';
 
@@ -170,7 +171,7 @@ export function patchRequire(): Patch {
 function isCopied({ copiedPackages }: Application, file: string): boolean {
   // A native addon cannot be loaded twice.
   if (file.endsWith('.node')) return false;
-  const name = /.*\/node_modules\/((@[^/]+\/)?[^/]+)/.exec(file.replaceAll('\\', '/'))?.[1];
+  const name = packageOf(file);
   return name === undefined ? !isInPackage(file) : copiedPackages.has(name);
 }
 

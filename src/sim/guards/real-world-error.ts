@@ -1,7 +1,8 @@
 /** The error for a call that uses real time, randomness or I/O in a simulated run. */
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
-import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
+import { firstLocation, isInLibrary, isInPackage, stackOf } from '../call-site.ts';
+import { packageOf } from './package-name.ts';
 
 /** A blocked call, and what to use instead. */
 export interface RefusedCall {
@@ -9,6 +10,8 @@ export interface RefusedCall {
   readonly label: string;
   /** The suggested fix, starting with a verb, such as `use sim.sleep`. */
   readonly instead: string;
+  /** The suggested fix if a package made the call, because users cannot edit its code. */
+  readonly insteadInPackage?: string;
 }
 
 /**
@@ -32,14 +35,26 @@ export class RealWorldError extends Error {
    * @internal
    * @param callee the function that was called. The stack trace starts at its caller.
    */
-  constructor({ label, instead }: RefusedCall, callee: (...args: never[]) => unknown) {
-    const callSite = firstLocation(stackOf(callee), isInLibrary);
+  constructor(call: RefusedCall, callee: (...args: never[]) => unknown) {
+    const { label } = call;
+    const stack = stackOf(callee);
+    const callSite = firstLocation(stack, isInLibrary);
+    const name = packageOf(callSite ?? '');
+    const instead = name === undefined ? call.instead : packageAdvice(call, name, stack);
     const place = callSite === null ? byNode : `called at ${callSite}`;
     super(`Cannot call ${label} in a simulation: ${instead} (${place})`);
     this.call = label;
     this.callSite = callSite;
     Error.captureStackTrace(this, callee);
   }
+}
+
+function packageAdvice(call: RefusedCall, name: string, stack: string): string {
+  const needsEdit = /this call|at each call/.test(call.instead);
+  const avoid = 'turn off the feature that needs it in the test, or mock the package';
+  const advice = call.insteadInPackage ?? (needsEdit ? avoid : call.instead);
+  const use = firstLocation(stack, isInPackage);
+  return `${advice}. The package "${name}" made the call${use ? ` for your code at ${use}` : ''}`;
 }
 
 /** Shown if the stack has no user code, as when Node loads a module or invokes a callback. */

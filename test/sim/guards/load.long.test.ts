@@ -105,3 +105,17 @@ test("a package imports the caller's copy, or the error names the Node version",
   });
   expect(output).toMatch(Module.registerHooks ? /^3 grants\n$/ : /use Node 22.15 or later/);
 });
+
+test.each([
+  ["require('node:zlib').createGzip().end('a')", 'turn off the feature'],
+  ['new MessageChannel()', 'turn off the feature'],
+  ["new (require('node:net').Socket)().write('a')", 'create the client inside your program'],
+])('the advice for %s in a package needs no change to that package', async (call, advice) => {
+  const output = await simulate({
+    'app.cjs': "require('@a/b')();",
+    'node_modules/@a/b/index.js': `module.exports = () => ${call};`,
+  });
+  expect(output).toContain(advice);
+  expect(output).toContain('The package "@a/b" made the call for your code at app.cjs:1');
+  expect(output).not.toContain('sim.real');
+});
