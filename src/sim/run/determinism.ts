@@ -1,5 +1,6 @@
 /** Repeats a run, and finds the first event in which the two runs differ. */
 
+import { messageOf } from '../../peer/api/words.ts';
 import { checkpointTasks } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
 
@@ -13,6 +14,7 @@ interface Difference {
 
 /** The fields by which runs are compared. */
 interface Recorded {
+  readonly failure: { readonly error: unknown } | null;
   readonly hash: string;
   readonly tasks: number;
   readonly checkpoints: readonly string[];
@@ -21,11 +23,27 @@ interface Recorded {
 /** Repeats the run, and calls `onTask` with each event. */
 type Rerun = (onTask?: (task: Task, count: number) => void) => Promise<Recorded>;
 
-/** Repeats a run. Returns the first difference, or `null` if the runs are equal. */
-export async function differenceOf(recorded: Recorded, rerun: Rerun): Promise<Difference | null> {
-  const again = await rerun();
-  if (again.hash === recorded.hash && again.tasks === recorded.tasks) return null;
-  return await firstDifference(firstBlock(recorded, again), rerun);
+/**
+ * Repeats a run that has passed. Returns the first difference, or `null` if the runs are equal.
+ *
+ * The first run may fill a package's cache, which users cannot reset. If the next two runs pass
+ * and are equal, the result is `first run only`.
+ */
+export async function differenceOf(
+  recorded: Recorded,
+  rerun: Rerun,
+): Promise<Difference | 'first run only' | null> {
+  const second = await rerun();
+  if (isEqual(recorded, second)) return null;
+  const third = await rerun();
+  if (!isEqual(second, third)) return await firstDifference(firstBlock(second, third), rerun);
+  const failure = second.failure ?? third.failure;
+  if (failure === null) return 'first run only';
+  return { event: second.tasks, first: 'passed', second: `failed (${messageOf(failure.error)})` };
+}
+
+function isEqual(one: Recorded, other: Recorded): boolean {
+  return one.hash === other.hash && one.tasks === other.tasks;
 }
 
 /** Returns the index of the first checkpoint at which the hashes differ. */

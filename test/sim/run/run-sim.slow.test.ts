@@ -125,12 +125,30 @@ describe('runSim()', () => {
     let runs = 0;
     const failure = await failureOf({ twice: true }, async (sim) => {
       runs += 1;
-      await sim.sleep(runs === 1 ? 1_000 : 1_001);
+      await sim.sleep(1_000 + runs);
     });
     expect(failure.source).toBe('twice');
     expect(failure.message).toMatch(
       /Two runs of the same seed differ at event \d+\. First run: .+\. Second run: .+/,
     );
+  });
+
+  test('accepts two runs of a seed that differ only because the first fills a cache', async () => {
+    let cached: Promise<void> | undefined;
+    const report = await runSim({ twice: true }, async (sim) => {
+      cached ??= sim.sleep(5);
+      await cached;
+    });
+    expect(report.seeds).toBe(1);
+  });
+
+  test('names the error if only the first of two runs of a seed passes', async () => {
+    let runs = 0;
+    const failure = await failureOf({ twice: true }, async (sim) => {
+      if (++runs > 1) throw new Error('The table exists');
+      await sim.sleep(5);
+    });
+    expect(failure.message).toContain('Second run: failed (The table exists)');
   });
 
   test('runs seeds until one fails, and reports that seed', async () => {
