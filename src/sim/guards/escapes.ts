@@ -16,7 +16,7 @@ import { copiesPackageImports } from './module-copies.ts';
 import { guardWith, isCallable, type Patch, patch, patchOwn } from './patch.ts';
 import { awaitIfAddon } from './pool-work.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
-import { currentApplication, currentRun } from './run-context.ts';
+import { currentApplication, currentRun, isLate } from './run-context.ts';
 
 const peerAdvice =
   'call createPeer() inside node.run(). If a module keeps the peer, import ' +
@@ -85,6 +85,8 @@ export function patchSocketWrites(): Patch[] {
     const guard = guardWith(Socket.prototype[method], {
       apply: (target, socket, args) => {
         if (isInService() && socket.fd === undefined && !virtualSockets.has(socket)) {
+          // There is no run left to fail, so drop the data.
+          if (isLate()) return method === 'end' ? socket : false;
           const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
           const insteadInPackage = `create the client inside your program, or ${mockAdvice}`;
           if (method === 'write' || (args[0] && !isCallable(args[0])))
@@ -110,10 +112,10 @@ export function patchZlibStreams(): Patch {
   return patch(prototype, '_transform', guard);
 }
 
-/** Returns whether the caller is a simulated process, or one of its requests. */
+/** Returns whether the caller is a simulated process, a request, or code whose run has ended. */
 function isInService(): boolean {
   const clock = currentRun()?.clock;
-  return clock !== undefined && !clock.isScenario;
+  return clock !== undefined && (!clock.isScenario || isLate());
 }
 
 const hooks: SimulatorHooks = {
@@ -151,14 +153,22 @@ function onResource(id: number, type: string, ...[, resource]: [number, object])
       .slice(1)
       .find((line) => !timerFrame.test(line));
     // Node's own timers, such as the one for HTTP's Date header, have no location.
-    if (firstLocation(caller, (path) => isInLibrary(path) || runnerPath.test(path)))
+    if (firstLocation(caller, (path) => isInLibrary(path) || runnerPath.test(path))) {
       reportEscape(savedTimer);
+      cancelTimer(resource);
+    }
   } else if (type !== 'MESSAGEPORT') {
     // The synchronous functions create the same resources.
     const isSynchronous = /\b\w+Sync\b.*\(node:internal\/crypto/.test(stack);
     if (!isSynchronous)
       reportEscape({ label: 'a function that uses the thread pool', instead: realWorkAdvice });
   } else awaitIfImport(stack);
+}
+
+/** Keeps simulated code from resuming on a real timer, which Node is still constructing. */
+function cancelTimer(timer: object): void {
+  if ('_onImmediate' in timer) timer._onImmediate = () => {};
+  else void Promise.resolve().then(() => (timer as NodeJS.Timeout).close());
 }
 
 /** Fails the current run, even if the caller swallows the returned error. */

@@ -10,10 +10,12 @@
 
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
 import timers from 'node:timers';
 import { detectEscapes, patchSocketWrites, patchZlibStreams } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
 import { patchHooksThread } from './hooks-thread.ts';
+import { setLatePatches, watchLateCode } from './late-code.ts';
 import { patchRequire } from './module-copies.ts';
 import {
   type Callable,
@@ -24,6 +26,7 @@ import {
   type Patch,
   patch,
   unguarded,
+  unpatch,
 } from './patch.ts';
 import { poolStandIn } from './pool-work.ts';
 import { patchProcess } from './process-guards.ts';
@@ -32,6 +35,7 @@ import {
   type Clock,
   callCatching,
   currentRun,
+  isLate,
   type Run,
   runIn,
   type ViolationListener,
@@ -74,6 +78,7 @@ export function runGuarded<T>(
     throw new Error(
       'Cannot start the simulation: the guards that block real timers and I/O are not installed',
     );
+  if (simulation) watchLateCode(simulation);
   return runIn(
     { onViolation: onViolation ?? currentRun()?.onViolation, onUncaught, simulation },
     body,
@@ -81,6 +86,7 @@ export function runGuarded<T>(
 }
 
 function patchAll(): readonly Patch[] {
+  setLatePatches([]);
   const made = guardedNames().flatMap(({ owner, property, ...call }) => {
     const original: unknown = Reflect.get(owner, property);
     // Allow a mock. If it calls the real `fetch`, escapes.ts notices.
@@ -108,13 +114,8 @@ function patchAll(): readonly Patch[] {
 }
 
 function unpatchAll(): void {
-  for (const { owner, property, before, guard, isAdded } of patches.toReversed()) {
-    // If something else has replaced the guard, such as a test's fake, leave it in place.
-    const descriptor = Object.getOwnPropertyDescriptor(owner, property);
-    if ((descriptor?.get ?? descriptor?.value) !== guard) continue;
-    if (isAdded) Reflect.deleteProperty(owner, property);
-    else Object.defineProperty(owner, property, before);
-  }
+  unpatch(patches);
+  setLatePatches(patches);
   stopDetecting();
   patches = [];
   syncBuiltinESMExports();
@@ -131,7 +132,7 @@ function patchNextTick(): Patch {
     made.before.value = originals.get(value) ?? value;
   };
   Object.defineProperty(process, 'nextTick', { get, set });
-  return { ...made, guard: get };
+  return { ...made, guard: get, accessor: { get, set } };
 }
 
 /** Guards `performance.timeOrigin`, unless `performance` is a fake without that getter. */
@@ -142,7 +143,7 @@ function patchTimeOrigin(): readonly Patch[] {
   if (before.get === undefined) return [];
   const guard = simulated(before.get, (clock) => clock.timeOrigin);
   Object.defineProperty(owner, property, { get: guard });
-  return [{ owner, property, before, guard }];
+  return [{ owner, property, before, guard, accessor: { get: guard } }];
 }
 
 function isNodeFetch(value: unknown): boolean {
@@ -167,8 +168,10 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
     randomStandIns[call.label] ??
     networkStandIns[call.label] ??
     poolStandIn(call.label);
+  const isConnect = call.label === 'net.Socket#connect' || call.label === 'tls.connect';
   return guardWith(original, {
     apply: function apply(target, self, args): unknown {
+      if (isConnect && isLate()) return neverConnect(self);
       const isLog = call.label === 'fs.write' && isCallable(args.at(-1));
       if (isLog && currentRun() !== undefined) return writeSynchronously(args);
       const clock = currentRun()?.clock;
@@ -184,6 +187,11 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
       return Reflect.construct(target, args, unguarded(newTarget, target));
     },
   });
+}
+
+/** After a run, an error for an unknown address would only reach an unrelated test. */
+function neverConnect(self: unknown): Socket {
+  return Object.assign(self instanceof Socket ? self : new Socket(), { connecting: true });
 }
 
 /**

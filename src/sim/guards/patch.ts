@@ -8,6 +8,8 @@ export interface Patch {
   readonly property: string;
   readonly before: PropertyDescriptor;
   readonly guard: Callable;
+  /** The property's new descriptor, if the guard is a getter. */
+  readonly accessor?: PropertyDescriptor;
   /** Whether the guard hides an inherited property, so that undoing the patch deletes it. */
   readonly isAdded?: boolean;
 }
@@ -39,6 +41,20 @@ export function patchOwn(object: object, property: string, guard: Callable): Pat
   const isAdded = !Object.hasOwn(object, property);
   if (isAdded) Object.defineProperty(object, property, { value: guard, configurable: true });
   return { ...patch(object, property, guard), isAdded };
+}
+
+/** Undoes patches. If something else has replaced a guard, such as a test's fake, that stays. */
+export function unpatch(patches: readonly Patch[]): void {
+  for (const made of patches.toReversed()) {
+    if (!isInPlace(made)) continue;
+    if (made.isAdded) Reflect.deleteProperty(made.owner, made.property);
+    else Reflect.defineProperty(made.owner, made.property, made.before);
+  }
+}
+
+export function isInPlace({ owner, property, guard }: Patch): boolean {
+  const descriptor = Object.getOwnPropertyDescriptor(owner, property);
+  return (descriptor?.get ?? descriptor?.value) === guard;
 }
 
 export function ownPropertyOf(

@@ -29,6 +29,7 @@ export interface Clock {
 /** The parts of a running simulation that the guards use. */
 export interface Simulation {
   readonly tcp: Tcp;
+  hasEnded: boolean;
   /** Runs `act` while virtual time stands still. `what` names it in the error for a timeout. */
   real<T>(what: string, act: () => T | Promise<T>): Promise<T>;
   onCreatePeer(options: unknown): void;
@@ -59,6 +60,11 @@ export function runOn<T>(clock: Clock, body: () => T): T {
 export function currentRun(): Run | undefined {
   const run = runs.getStore();
   return run?.isLinking ? undefined : run;
+}
+
+/** Returns whether the calling code belongs to a run that has ended. */
+export function isLate(): boolean {
+  return currentRun()?.simulation?.hasEnded === true;
 }
 
 export function currentApplication(): Application | undefined {

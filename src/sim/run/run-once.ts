@@ -86,14 +86,14 @@ export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneR
   };
   const trueTime: Clock = { ...runState.outsideClock, isScenario: true };
   const onViolation = (error: Error): void => runState.fail('real world', error);
-  let hasEnded = false;
+  const simulation = simulationOf(runState);
   const onUncaught = (error: unknown, node: string | undefined): void => {
-    if (hasEnded && runState.failure === null) throw error;
+    if (simulation.hasEnded && runState.failure === null) throw error;
     runState.fail(node === undefined ? 'scenario' : `node ${node}`, error);
   };
-  const context = { onUncaught, simulation: simulationOf(runState) };
+  const context = { onUncaught, simulation };
   const halt = await runGuarded(() => runOn(trueTime, play), onViolation, context);
-  hasEnded = true;
+  simulation.hasEnded = true;
   if (halt !== null) runState.fail('hang', hangError(runState, whyHalted(runState, halt)));
   runState.end();
   await runState.tcp.close();
@@ -104,6 +104,7 @@ function simulationOf(runState: RunState): Simulation {
   const { serviceChecks, tcp } = runState;
   return {
     tcp,
+    hasEnded: false,
     real: (what, act) => callReal(runState, act, what),
     onCreatePeer: (options) => serviceChecks.onCreatePeer(options),
     takeExitCode: () => serviceChecks.takeExitCode(),

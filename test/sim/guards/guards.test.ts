@@ -199,7 +199,7 @@ describe('uninstalling the guards', () => {
     expect(Math.random).toBe(random);
   });
 
-  test('stops guarding the async work that a run has left behind', async () => {
+  test('stops guarding the async work of a run that has no simulation', async () => {
     let late = Promise.resolve('');
     runGuarded(() => {
       late = realTurn().then(() => outcomeOf(() => Math.random()));

@@ -1,0 +1,84 @@
+/**
+ * Guards simulated code that wakes up after the guards were removed, for example because it awaited
+ * a promise from outside its run. The guards return for just those callbacks, so their next timer
+ * or request waits forever on the stopped clock. Other code keeps its own globals, including fakes.
+ */
+
+import { createHook } from 'node:async_hooks';
+import { syncBuiltinESMExports } from 'node:module';
+import { detectEscapes } from './escapes.ts';
+import { isInPlace, type Patch, unpatch } from './patch.ts';
+import { isLate, type Simulation } from './run-context.ts';
+
+/** The patches of the last installation. Empty while the guards are installed. */
+let removed: readonly Patch[] = [];
+let undo: (() => void) | undefined;
+/** The async id of the late callback that is running. */
+let runningId: number | undefined;
+
+const hook = createHook({
+  // Node reports only the callbacks of promises that were created under an `init` hook.
+  init() {},
+  before(id) {
+    if (removed.length === 0 || runningId !== undefined) return;
+    // Patching is slow, so consecutive late callbacks share one set of patches.
+    if (!isLate()) return leave();
+    runningId = id;
+    undo ??= reapply(removed);
+  },
+  after(id) {
+    if (id === runningId) runningId = undefined;
+  },
+});
+
+/** Code that can still wake up refers to its simulation, through its async context. */
+let reachableCount = 0;
+const simulations = new FinalizationRegistry(() => {
+  reachableCount -= 1;
+  if (reachableCount > 0) return;
+  hook.disable();
+  leave();
+});
+
+/** Watches for a run's late code, until the run has been garbage collected. */
+export function watchLateCode(simulation: Simulation): void {
+  simulations.register(simulation, undefined);
+  reachableCount += 1;
+  hook.enable();
+}
+
+export function setLatePatches(patches: readonly Patch[]): void {
+  leave();
+  removed = patches;
+}
+
+function leave(): void {
+  undo?.();
+  undo = undefined;
+  runningId = undefined;
+}
+
+/** @returns a function that restores the current values, which may be a later test's fakes */
+function reapply(patches: readonly Patch[]): () => void {
+  const current = new Map(
+    patches.map((made) => [made, Object.getOwnPropertyDescriptor(made.owner, made.property)]),
+  );
+  for (const { owner, property, guard, accessor } of patches) {
+    const descriptor = accessor ?? { value: guard, writable: true, configurable: true };
+    Reflect.defineProperty(owner, property, descriptor);
+  }
+  syncBuiltinESMExports();
+  const stopDetecting = detectEscapes();
+  return () => {
+    stopDetecting();
+    const inPlace = patches.filter(isInPlace);
+    // Update named imports before a fake returns, because they would keep it after its removal.
+    unpatch(inPlace);
+    syncBuiltinESMExports();
+    for (const made of inPlace) {
+      const descriptor = current.get(made);
+      if (descriptor) Reflect.defineProperty(made.owner, made.property, descriptor);
+      else Reflect.deleteProperty(made.owner, made.property);
+    }
+  };
+}
