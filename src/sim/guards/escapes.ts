@@ -134,9 +134,9 @@ const hooks: SimulatorHooks = {
   },
 };
 
-/** A mock of `fetch` has called the real one. */
+/** A request has reached an undici dispatcher that is not simulated. */
 function onFetch(): void {
-  const instead = `look the global fetch up at each call, or ${mockAdvice}`;
+  const instead = `import undici before the run and use its default dispatcher, or ${mockAdvice}`;
   if (currentRun()) reportEscape({ label: 'fetch', instead });
 }
 

@@ -41,6 +41,7 @@ import {
   type ViolationListener,
 } from './run-context.ts';
 import { randomStandIns } from './seeded-random.ts';
+import { patchDispatchers } from './virtual-fetch.ts';
 import { networkStandIns, patchAgentNames } from './virtual-network.ts';
 import { patchServerClose } from './virtual-server.ts';
 import { timerStandIns, VirtualTimer } from './virtual-timers.ts';
@@ -106,7 +107,7 @@ function patchAll(): readonly Patch[] {
     }
   }
   made.push(...patchProcess(), patchRequire(), ...patchSocketWrites(), patchZlibStreams());
-  made.push(patchAgentNames(), patchHooksThread(), patchServerClose());
+  made.push(patchAgentNames(), patchHooksThread(), patchServerClose(), ...patchDispatchers());
   stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();

@@ -50,10 +50,7 @@ export const networkStandIns: Readonly<Record<string, StandIn>> = {
     const results = Object(args[0]).all ? [[found]] : [found.address, found.family];
     process.nextTick(args.at(-1) as () => void, null, ...results);
   },
-  fetch: ({ real }, input: string, init?: RequestInit) => {
-    const isLocal = /^(blob|data):/.test(Object(input).url ?? input);
-    return isLocal ? real(input, init) : virtualFetch(input, init);
-  },
+  fetch: virtualFetch,
 };
 
 const poolIds = new WeakMap<object, number>();

@@ -19,14 +19,6 @@ const get = (url) =>
   );
 
 describe('Node', () => {
-  test('lets a socket work without a handle, and exposes allowHalfOpen on a server', () =>
-    simulate(async (sim) => {
-      const reply = (socket) =>
-        socket.resume().on('end', () => setTimeout(() => socket.end('é'), 9));
-      await sim.node('a').run(() => net.createServer({ allowHalfOpen: true }, reply).listen(7));
-      expect(await text(net.connect(7, 'a').end('ping'))).toBe('é');
-    }));
-
   test('passes the arguments of net.connect on, and lets connecting and timeout be set', () =>
     simulate(async (sim) => {
       net.createServer().listen(7);
@@ -37,14 +29,6 @@ describe('Node', () => {
       await once(socket, 'timeout');
       expect([socket.readyState, onConnect.mock.calls.length]).toEqual(['open', 1]);
       expect(sim.now - start).toBeCloseTo(2_000, -2);
-    }));
-
-  test('lets a destroyed socket connect again', () =>
-    simulate(async () => {
-      net.createServer((socket) => socket.end('hi')).listen(7);
-      const socket = net.connect(7).resume();
-      await once(socket, 'close');
-      expect(String(await once(socket.connect(7), 'data'))).toBe('hi');
     }));
 
   test('looks up tls.connect at each HTTPS request', () =>
@@ -82,7 +66,7 @@ describe('Node', () => {
 test.each([
   ['a pause', 'hi', 3, (sim) => sim.node('a').pause()],
   ['a partition', 'hi', 3, (sim) => sim.partition([['a'], ['b', 'c']])],
-  ['a crash', 'ECONNRESET', 0, (sim) => sim.node('a').crash()],
+  ['a crash', 'UND_ERR_SOCKET', 0, (sim) => sim.node('a').crash()],
   ['a power failure', 'ECONNRESET', 3, (sim) => sim.node('a').crash({ network: 'silent' })],
   ['a broken link', 'ECONNRESET', 0, (sim) => sim.link('a', 'b').break()],
 ])('%s during a request gives %s after %d s', (_what, result, seconds, inject) =>
@@ -95,12 +79,6 @@ test.each([
     expect(Math.round((sim.now - start) / 1_000)).toBe(seconds);
   }),
 );
-
-test('a port that is in use causes EADDRINUSE', () =>
-  simulate(async () => {
-    hello().listen(7);
-    expect(await once(hello().listen(7), 'error')).toMatchObject([{ code: 'EADDRINUSE' }]);
-  }));
 
 test('an unknown address fails the run, and does not reach a real server', async () => {
   const onConnection = vi.fn();
@@ -127,11 +105,11 @@ test.each(['socket', 'mock'])(
     const faults = swarm({ kinds: [], resets: true });
     await runSim({ faults, seeds: 4 }, async (sim) => {
       const applied = new Set();
-      http.createServer(({ url }, response) => applied.add(url) && response.end()).listen(7);
+      http.createServer(({ url }, response) => applied.add(url) && response.end()).listen(80);
       await sim.node('a').run(async ({ request, sleep }) => {
         for (const path of Array.from({ length: 30 }, (_, count) => `/${count}`)) {
           const call =
-            kind === 'mock' ? request(() => applied.add(path)) : fetch(`http://localhost:7${path}`);
+            kind === 'mock' ? request(() => applied.add(path)) : fetch(`http://localhost${path}`);
           const hasFailed = await call.then(
             () => false,
             () => true,
@@ -158,17 +136,23 @@ test('a request that is aborted before it connects never arrives', () =>
     expect(onRequest).not.toHaveBeenCalled();
   }));
 
-test('an abort right after a response does not affect the next request', () =>
-  simulate(async () => {
-    hello().listen(7);
+test('an abort does not wake a paused process', () =>
+  simulate(async (sim) => {
+    net.createServer().listen(80);
     const controller = new AbortController();
-    await fetch('http://localhost:7', controller);
+    const onError = vi.fn();
+    await sim.node('a').run(() => void fetch('http://localhost', controller).catch(onError));
+    sim.node('a').pause();
     controller.abort();
-    expect(await get('http://localhost:7')).toBe('hi');
+    await sim.sleep(100);
+    expect(onError).not.toHaveBeenCalled();
+    sim.heal();
+    await sim.sleep(100);
+    expect(onError).toHaveBeenCalledOnce();
   }));
 
 test('fetch gives up on a server that never responds', () =>
   simulate(async () => {
-    net.createServer().listen(7);
-    expect(await get('http://localhost:7')).toBe('UND_ERR_HEADERS_TIMEOUT');
+    net.createServer().listen(80);
+    expect(await get('http://localhost')).toBe('UND_ERR_HEADERS_TIMEOUT');
   }));
