@@ -21,7 +21,8 @@ export const networkStandIns: Readonly<Record<string, StandIn>> = {
     const label = 'net.Server#listen';
     if (self instanceof tls.Server)
       throw reportEscape({ label, instead: 'use a server without TLS, even for HTTPS clients' });
-    new VirtualServer(self as Server, callerOf(clock)).listen(addressOf(args, label));
+    const { signal } = Object(args[0]);
+    new VirtualServer(self as Server, callerOf(clock)).listen(addressOf(args, label), signal);
     return withListener(self as Server, 'listening', args);
   },
   // `net.connect` passes its arguments as one array.

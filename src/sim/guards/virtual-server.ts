@@ -2,6 +2,7 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { Server, Socket } from 'node:net';
+import { listen } from '../../peer/runtime/listen.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { Address, Tcp } from '../world/tcp.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';
@@ -40,6 +41,7 @@ export class VirtualServer {
   readonly #server: Server;
   readonly #caller: Caller;
   #listener: ReturnType<Tcp['listen']> = null;
+  #unwatchSignal: (() => void) | null = null;
   #connections = 0;
   #hasRef = false;
 
@@ -48,7 +50,7 @@ export class VirtualServer {
     this.#caller = caller;
   }
 
-  listen({ host, port: wanted }: Address): void {
+  listen({ host, port: wanted }: Address, signal?: AbortSignal): void {
     const { process: owner, tcp } = this.#caller;
     const server = this.#server;
     const context = new AsyncResource('VirtualServer');
@@ -80,11 +82,14 @@ export class VirtualServer {
       if (this.#listener !== null) server.close();
       this.#detach();
     });
-    process.nextTick(() => server.emit('listening'));
+    if (signal?.aborted) process.nextTick(() => server.close());
+    else if (signal) this.#unwatchSignal = listen(signal, () => server.close());
+    process.nextTick(() => this.#listener && server.emit('listening'));
   }
 
   close(): void {
     if (this.#listener === null) return;
+    this.#unwatchSignal?.();
     this.#listener.close();
     this.#listener = null;
     this.#setRef(false);

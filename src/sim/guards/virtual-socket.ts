@@ -81,6 +81,8 @@ export class VirtualSocket {
       _writev: (chunks: readonly Chunk[], done: Done) => this.#write(chunks, done),
       _final: (done: Done) => this.#send('end', done),
       _destroy: (error: Error | null, done: Done) => this.#destroy(error, done),
+      address: () =>
+        socket.destroyed ? {} : { address: '127.0.0.1', family: 'IPv4', port: socket.localPort },
       ref: () => this.#setRef(!socket.destroyed),
       unref: () => this.#setRef(false),
       resetAndDestroy: () => {
@@ -95,11 +97,15 @@ export class VirtualSocket {
         return Object.assign(socket, { timeout: ms });
       },
     });
+    const { clientPort } = this.#end;
+    const { port } = this.#address;
     const fields = {
       localAddress: '127.0.0.1',
+      localFamily: 'IPv4',
+      localPort: socket.connecting ? clientPort : port,
       remoteAddress: '127.0.0.1',
       remoteFamily: 'IPv4',
-      [socket.connecting ? 'remotePort' : 'localPort']: this.#address.port,
+      remotePort: socket.connecting ? port : clientPort,
     };
     for (const [name, value] of Object.entries(fields))
       Object.defineProperty(socket, name, { value, configurable: true });
@@ -140,7 +146,10 @@ export class VirtualSocket {
       this.#end.close(this.#lastSegment);
       this.#inContext(() => {
         done(error);
-        process.nextTick(() => this.#socket.emit('close', Boolean(error)));
+        const emitClose = (): boolean => this.#socket.emit('close', Boolean(error));
+        // As in Node, promises see the error first. A driver may still use the socket in them.
+        if (error) new VirtualTimer(this.#clock, 0, emitClose);
+        else process.nextTick(emitClose);
       });
     });
   }

@@ -29,6 +29,8 @@ export class TcpEnd {
   onRequest: ((point: 'request made' | 'request sent') => void) | null = null;
   /** A `silent` end is on a machine without power, and does not even send a reset. */
   state: 'open' | 'closed' | 'silent' = 'open';
+  /** The port of the end that has opened the connection. */
+  clientPort = 0;
   readonly #kernel: Kernel;
   readonly #onClose: () => void;
   #lastArrivalUs = 0;

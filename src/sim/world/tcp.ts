@@ -37,6 +37,7 @@ export class Tcp implements NetworkWatcher {
   readonly #listeners = new Map<string, Listener | null>();
   readonly #ends = new Set<TcpEnd>();
   #lastPort = 49_151;
+  #connectionCount = 0;
 
   constructor(setup: TcpSetup) {
     this.#setup = setup;
@@ -63,6 +64,8 @@ export class Tcp implements NetworkWatcher {
     const name = isNode(host) ? host : names.find((it) => this.#listeners.has(`${it}:${port}`));
     if (name === undefined) return null;
     const end = this.#createEnd(process, network.link(from, isNode(name) ? name : outside));
+    // Below the ports that `listen` selects.
+    end.clientPort = 32_768 + (this.#connectionCount++ % 16_384);
     if (process !== null && !isNode(name)) {
       end.onRequest = (point) => {
         network.lastRequests.set(from, end);
@@ -116,6 +119,7 @@ export class Tcp implements NetworkWatcher {
     const { from, refusesDials, to } = client.link;
     const listener = refusesDials ? null : this.#listenerAt(key);
     const server = this.#createEnd(listener?.process ?? null, network.link(to, from));
+    server.clientPort = client.clientPort;
     server.deliver = (segment) => client.receive(segment);
     client.deliver = (segment, madeAtUs) => server.receive(segment, madeAtUs);
     if (network.isPoweredOff(to)) server.state = 'silent';
