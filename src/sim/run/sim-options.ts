@@ -280,7 +280,8 @@ export interface SimOptions {
   readonly trace?: ((trace: Trace) => void) | undefined;
   /**
    * Whether to run each seed twice and fail if the two runs differ. A difference means that the
-   * scenario depends on something other than the seed.
+   * scenario depends on something other than the seed. If a third run passes and equals the second,
+   * as when the first has filled a package's cache, there is only a notice.
    *
    * @default false
    */
