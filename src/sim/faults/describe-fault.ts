@@ -1,8 +1,22 @@
 /** Describes faults in English, for failure reports. */
 
+import { printable } from '../../peer/api/printable.ts';
+import { truncate } from '../../peer/api/words.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
+import { isRequestStep } from './request-triggers.ts';
 
-export function describeStep({ when, act }: FaultStep, name: Name): string {
+const writeLengthMax = 100;
+
+export function describeStep(step: FaultStep, name: Name): string {
+  const { when, act } = step;
+  if (isRequestStep(step) && step.when.aim === 'hit') {
+    const write = printable(truncate(step.when.write, writeLengthMax));
+    return `${step.when.point} (${write}): ${describeFault(act, name)}`;
+  }
+  if (isRequestStep(step) && step.when.aim === 'write') {
+    const fault = describeFault(act, () => 'the writer');
+    return `${step.when.point} (a write after ${step.when.afterMs} ms; not reached): ${fault}`;
+  }
   return `${describeWhen(when, name)}: ${describeFault(act, name)}`;
 }
 

@@ -5,6 +5,7 @@ import type { Kernel } from '../world/kernel.ts';
 import type { PointEvent, Points } from '../world/point.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';
+import { isRequestStep, RequestTriggers } from './request-triggers.ts';
 
 interface FaultStepsSetup {
   readonly kernel: Kernel;
@@ -21,6 +22,7 @@ export class FaultSteps {
   /** The steps that have begun, each mapped to a version that names the hosts it affected. */
   readonly placed: Map<FaultStep, FaultStep> = new Map();
   readonly #setup: FaultStepsSetup;
+  #requestTriggers: RequestTriggers | undefined;
   #isOver = false;
   #impairedUntilUs = 0;
 
@@ -41,18 +43,24 @@ export class FaultSteps {
   #armOne(step: FaultStep, index: number): void {
     const { when, act } = step;
     const { kernel, place, points } = this.#setup;
-    const run = (): void => {
-      const placed = this.#isOver ? null : place(step);
-      if (placed === null || !this.admits(placed.act)) return;
+    const run = (placed: FaultStep | null): void => {
+      if (this.#isOver || placed === null || !this.admits(placed.act)) return;
       this.placed.set(step, placed);
       kernel.hash.word(index);
       if (act.do === 'pause' || act.do === 'crash') {
         this.#impairedUntilUs = Math.max(this.#impairedUntilUs, kernel.nowUs + act.forMs * 1_000);
       }
+      this.#requestTriggers?.onFault(act);
       this.#setup.faults.apply(placed.act);
     };
+    if (isRequestStep(step)) {
+      this.#requestTriggers ??= new RequestTriggers(this.#setup);
+      this.#requestTriggers.arm(step, run);
+      return;
+    }
     if ('atMs' in when) {
-      kernel.after(when.atMs * 1_000, { kind: 'fault', actor: null, detail: act.do, run });
+      const task = { kind: 'fault', actor: null, detail: act.do } as const;
+      kernel.after(when.atMs * 1_000, { ...task, run: () => run(place(step)) });
       return;
     }
     if (when.point === 'request made') points.defersRequests = true;
@@ -62,7 +70,7 @@ export class FaultSteps {
       if (event.point !== when.point || !this.#isAt(place(step)?.when, event)) return false;
       if (when.point.startsWith('request') && this.#hasImpairedHost) return false;
       left -= 1;
-      if (left === 0) run();
+      if (left === 0) run(place(step));
       return left === 0;
     });
   }

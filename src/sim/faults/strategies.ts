@@ -36,32 +36,6 @@ export const stalls: Strategy = (sampler) => {
   });
 };
 
-/** Pauses a process just before a request leaves, or pauses or crashes it just afterward. */
-export const aroundRequests: Strategy = (sampler) => {
-  const { random } = sampler;
-  return Array.from({ length: random.between(16, 24) }, (): FaultStep => {
-    const host = sampler.host();
-    // The number of requests in a run is unknown, so cover several orders of magnitude.
-    const nth = random.between(1, random.pick([10, 30, 100, 300]));
-    const pause = { do: 'pause', host, forMs: sampler.leases(1.2, 2.2) } as const;
-    if (random.chance(0.7)) return { when: { point: 'request made', host, nth }, act: pause };
-    const crash = { do: 'crash', host, network: 'reset', disk: 'last write kept' } as const;
-    const act = random.chance(0.25) ? pause : { ...crash, forMs: sampler.downTime() };
-    return { when: { point: 'request sent', host, nth }, act };
-  });
-};
-
-/** Resets a request's connection. Most requests have already left, and lose only the response. */
-export const requestResets: Strategy = (sampler) => {
-  const { random } = sampler;
-  return Array.from({ length: random.between(8, 16) }, (): FaultStep => {
-    const host = sampler.host();
-    const nth = random.between(1, random.pick([10, 30, 100, 300]));
-    const point = random.chance(0.75) ? 'request sent' : 'request made';
-    return { when: { point, host, nth }, act: { do: 'storm', host, isRequest: true } };
-  });
-};
-
 /** Draws a trigger: either a random time, or one of the host's grants. */
 function drawTrigger(sampler: FaultSampler, host: number): When {
   const { random } = sampler;

@@ -7,12 +7,11 @@ import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { nonPartitioningKinds } from './fault-catalogue.ts';
 import { FaultSampler } from './fault-sampler.ts';
 import { Menu } from './menu.ts';
+import { aroundRequests, requestResets } from './request-strategies.ts';
 import {
   aimed,
-  aroundRequests,
   partitions,
   priorities,
-  requestResets,
   type Strategy,
   slowLinks,
   stalls,
@@ -50,8 +49,9 @@ export interface SwarmOptions {
   /**
    * Whether to also pause or crash processes just before and after their requests, which are
    * `request()` calls and writes to a server outside the nodes. This finds writes that check the
-   * lock first, but are not fenced. These faults target each node's first few hundred requests, and
-   * need `pause` or `crash` in `kinds`.
+   * lock first, but are not fenced. The faults visit each distinct write in turn, such as
+   * `insert into payments` or `POST /charges`, and spare a process for 500 ms after it calls
+   * `load`. They need `pause` or `crash` in `kinds`.
    *
    * @default false
    */
@@ -59,7 +59,7 @@ export interface SwarmOptions {
   /**
    * Whether to also make some requests to the outside fail with `ECONNRESET`, whatever `kinds`
    * allows. The server has usually applied such a request, so this finds unsafe retries, as after a
-   * lost `COMMIT` response.
+   * lost `COMMIT` response. The resets choose their targets as described for `requests`.
    *
    * @default false
    */

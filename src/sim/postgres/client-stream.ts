@@ -7,7 +7,14 @@ export interface Batch {
   /** One letter per message. The startup message has no letter, and counts as a password, `p`. */
   readonly types: string;
   readonly bytes: Buffer;
-  readonly statements: readonly string[];
+  readonly statements: readonly Statement[];
+}
+
+interface Statement {
+  /** The full text, with placeholders for its parameters. */
+  readonly sql: string;
+  /** Returns one line for a report, with the parameters. */
+  describe(): string;
 }
 
 /** Password, Query, Sync, Flush and Terminate. */
@@ -55,14 +62,17 @@ export class ClientStream {
   }
 
   /** Returns the statement of a Query or a Bind, and remembers that of a Parse. */
-  #sqlOf(type: string, body: Buffer): string | undefined {
+  #sqlOf(type: string, body: Buffer): Statement | undefined {
     const [first = '', second = ''] = body.toString('utf8').split('\0', 2);
     if (type === 'P') this.#prepared.set(first, second);
-    if (type === 'Q') return shorten(first);
+    if (type === 'Q') return { sql: first, describe: () => shorten(first) };
     if (type !== 'B') return undefined;
-    const values = parametersOf(body.subarray(Buffer.byteLength(first + second) + 2));
     const sql = this.#prepared.get(second) ?? second;
-    return shorten(sql.replace(/\$(\d+)/g, (mark, number) => values[number - 1] ?? mark));
+    const describe = (): string => {
+      const values = parametersOf(body.subarray(Buffer.byteLength(first + second) + 2));
+      return shorten(sql.replace(/\$(\d+)/g, (mark, number) => values[number - 1] ?? mark));
+    };
+    return { sql, describe };
   }
 }
 

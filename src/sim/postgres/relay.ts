@@ -63,7 +63,8 @@ export class PostgresRelay {
       refuse(act, 'pass a connected pg.Client, not a pool or a URL', this.#client);
     if (host.startsWith('/')) refuse(act, 'the client must use TCP, not a Unix socket', host);
     const { tcp } = this.#runState;
-    if (!tcp.listen({ host, port }, { process: null, accept: (end) => this.#accept(end) }))
+    const accept = (end: TcpEnd): void => this.#accept(end);
+    if (!tcp.listen({ host, port }, { process: null, accept, createDescriber }))
       refuse(act, 'call sim.postgres() only once for each address', `${host}:${port}`);
     tcp.cleanups.add(() => this.#close());
     void this.#real(() => this.#query('select 1'));
@@ -77,7 +78,8 @@ export class PostgresRelay {
       // As in production, a blocked statement still runs after its client has gone.
       for (const batch of typeof segment === 'string' ? [terminate] : stream.push(segment)) {
         session.queue.push(batch);
-        for (const sql of batch.statements) this.#runState.tcp.report(end, sql, madeAtUs);
+        for (const { describe } of batch.statements)
+          this.#runState.tcp.report(end, describe(), madeAtUs);
       }
       if (stream.wantsTls) session.problem = noTls;
       void this.#real(() => this.#settle()).then(() => this.#respond());
@@ -167,6 +169,15 @@ export class PostgresRelay {
       nodeTimers.clearTimeout(timer);
     }
   }
+}
+
+function createDescriber(): (bytes: Buffer) => string {
+  const stream = new ClientStream();
+  return (bytes) => {
+    const statements = stream.push(bytes).flatMap((batch) => batch.statements);
+    // The line break ends a trailing comment.
+    return statements.map(({ sql }) => sql).join('\n;');
+  };
 }
 
 /** Returns an SQL table of the sessions' process ids. */

@@ -309,7 +309,7 @@ function createTcp(world: World, points: Points): Tcp {
     network,
     outside,
     isNode: (name) => hosts.has(name),
-    onPoint: (point, node) => points.reach(point, hosts.get(node)),
+    onPoint: (point, node, request) => points.reach(point, hosts.get(node), request),
     onRequest: (request) => world.onRequest(request),
   });
   network.watcher = tcp;

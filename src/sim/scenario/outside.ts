@@ -39,9 +39,10 @@ export function callOutside<Result>(
     const reset = (): void => {
       respond(() => reject(Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' })));
     };
+    const request = { connection: process, describe: () => label ?? String(act) };
     const reach = (point: Point): void => {
       network.lastRequests.set(process.name, { reset });
-      points.reach(point, host);
+      points.reach(point, host, request);
     };
     const respond = (settle: () => void): void => {
       if (hasResponse) return;
@@ -61,7 +62,7 @@ export function callOutside<Result>(
       kernel.noteMicrotasks();
       world.onRequest({
         host: process.name,
-        label: label ?? String(act),
+        label: request.describe(),
         delayMs: world.nowMs - madeAtMs,
       });
       runOn(runState.outsideClock, () => callAsync(act)).then(

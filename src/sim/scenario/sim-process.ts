@@ -127,8 +127,12 @@ export function createSimProcess(
     },
     now: () => process.monotonic(),
     random: () => randomStream.next() / 0x1_0000_0000,
-    request: (act) =>
-      callOutside(runState, process, { act: functionOf('call', act, 'the request') }),
+    // A mock may call this in place of `sim.request`. `acts.map(request)` passes an index.
+    request: (act, label?: unknown) =>
+      callOutside(runState, process, {
+        act: functionOf('call', act, 'the request'),
+        label: typeof label === 'string' ? label : undefined,
+      }),
     sleep: (ms, options = {}) => {
       // Allow unknown keys if there is a `signal`, so that callers can pass a lock or a
       // `SimProcess` as the options.
@@ -158,6 +162,7 @@ function loadOn(runState: RunState, process: Host['process'], url: string | URL)
   if (run === undefined)
     throw new Error('Cannot load: call load() in a program, not in sim.real()');
   const { application } = process;
+  application.loadedAtUs ??= runState.world.kernel.nowUs;
   runState.serviceChecks.hasLoaded = true;
   return importCopy(new URL(href), { application, kernel: runState.world.kernel, run });
 }

@@ -11,6 +11,8 @@ export class Application {
   hasCreatedPeer = false;
   /** The process's own CommonJS modules by file name, once it has called `load`. */
   modules: Map<string, NodeJS.Module | 'loading'> | undefined;
+  /** When the process first called `load`. */
+  loadedAtUs: number | undefined;
   /** The packages of which this process has its own copy. */
   readonly copiedPackages: Set<string> = new Set();
   /** Number of referenced timers, sockets and pending requests, which keep a real process alive. */

@@ -6,6 +6,7 @@
 
 import type { Frame, Message } from '../../protocol/model/message.ts';
 import { type Host, nodeOfPeer } from './host.ts';
+import type { OutsideRequest } from './tcp.ts';
 import type { SeenStep, WorldListener } from './world.ts';
 
 /**
@@ -102,6 +103,8 @@ export interface PointEvent {
   readonly host: Host;
   /** The node at the other end of the message or link; `null` for other points. */
   readonly other: string | null;
+  /** The request, at `request made` and `request sent`. */
+  readonly request?: OutsideRequest;
 }
 
 /** Called whenever a host reaches a point. The listener is removed when it returns `true`. */
@@ -126,8 +129,8 @@ export class Points implements WorldListener {
   }
 
   /** Notes a point that is not a step of the core. */
-  reach(point: Point, host: Host | undefined): void {
-    if (host && this.#listeners.size > 0) this.#reached.push({ point, host, other: null });
+  reach(point: Point, host: Host | undefined, request: OutsideRequest): void {
+    if (host && this.#listeners.size > 0) this.#reached.push({ point, host, other: null, request });
   }
 
   onStep(seen: SeenStep): void {

@@ -26,7 +26,7 @@ export class TcpEnd {
   /** Receives this end's segments at the other machine. */
   deliver: (segment: Segment, madeAtUs: number) => void = () => {};
   /** Set if this end's writes are requests to an external system, which faults can target. */
-  onRequest: ((point: 'request made' | 'request sent') => void) | null = null;
+  onRequest: ((bytes: Buffer) => (point: 'request made' | 'request sent') => void) | null = null;
   /** A `silent` end is on a machine without power, and does not even send a reset. */
   state: 'open' | 'closed' | 'silent' = 'open';
   /** The port of the end that has opened the connection. */
@@ -45,13 +45,13 @@ export class TcpEnd {
   /** Sends for the owner. A request leaves in its own task, so a fault can come just before it. */
   write(segment: Buffer | 'end'): void {
     const madeAtUs = this.#kernel.nowUs;
-    const onRequest = segment === 'end' ? null : this.onRequest;
+    const reach = segment === 'end' ? null : this.onRequest?.(segment);
     const leave = (): void => {
       if (this.state !== 'open') return;
-      onRequest?.('request sent');
+      reach?.('request sent');
       this.send(segment, madeAtUs);
     };
-    onRequest?.('request made');
+    reach?.('request made');
     if (this.onRequest === null) leave();
     else this.inTask(leave);
   }

@@ -14,9 +14,19 @@ export interface Address {
   readonly port: number;
 }
 
+/** A program's request to an external system. */
+export interface OutsideRequest {
+  /** Identifies the requests that can share a transaction. */
+  readonly connection: object;
+  /** Returns the SQL, request line or label. It parses a stream, so call it once, and in order. */
+  describe(): string;
+}
+
 interface Listener {
   readonly process: Actor | null;
   accept(end: TcpEnd): void;
+  /** Creates a function that describes the requests on one connection. The default knows HTTP. */
+  createDescriber?(): (bytes: Buffer) => string;
 }
 
 interface TcpSetup {
@@ -25,7 +35,7 @@ interface TcpSetup {
   /** The name of the machine that stands for everything outside the nodes. */
   readonly outside: string;
   isNode(name: string): boolean;
-  onPoint(point: 'request made' | 'request sent', node: string): void;
+  onPoint(point: 'request made' | 'request sent', node: string, request: OutsideRequest): void;
   onRequest(request: { host: string; label: string; delayMs: number }): void;
 }
 
@@ -67,9 +77,14 @@ export class Tcp implements NetworkWatcher {
     // Below the ports that `listen` selects.
     end.clientPort = 32_768 + (this.#connectionCount++ % 16_384);
     if (process !== null && !isNode(name)) {
-      end.onRequest = (point) => {
-        network.lastRequests.set(from, end);
-        onPoint(point, from);
+      const listener = this.#listenerAt(`${name}:${port}`);
+      const describe = listener?.createDescriber?.() ?? createHttpDescriber(name);
+      end.onRequest = (bytes) => {
+        const request = { connection: end, describe: () => describe(bytes) };
+        return (point) => {
+          network.lastRequests.set(from, end);
+          onPoint(point, from, request);
+        };
       };
     }
     end.deliver = (segment) => segment === 'open' && this.#accept(end, `${name}:${port}`);
@@ -152,6 +167,15 @@ export class Tcp implements NetworkWatcher {
     this.#ends.add(end);
     return end;
   }
+}
+
+/** A body belongs to the preceding request line. In other protocols, all writes look alike. */
+function createHttpDescriber(host: string): (bytes: Buffer) => string {
+  let latest = `data to ${host}`;
+  return (bytes) => {
+    latest = /^[A-Z]+ \/[^\s;?]*/.exec(bytes.toString('latin1', 0, 1_000))?.[0] ?? latest;
+    return latest;
+  };
 }
 
 function nameOf(host: string): string {

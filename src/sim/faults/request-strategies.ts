@@ -1,0 +1,72 @@
+/**
+ * The strategies of a swarm's `requests` and `resets` options. Like FoundationDB's BUGGIFY, they
+ * choose among the sites of writes, and not among their occurrences.
+ */
+
+import type { Fault } from './fault.ts';
+import type { FaultSampler } from './fault-sampler.ts';
+import type { RequestStep } from './request-triggers.ts';
+import type { Strategy } from './strategies.ts';
+
+interface Series {
+  readonly count: number;
+  readonly point: 'request made' | 'request sent';
+  fault(host: number): Fault;
+}
+
+/** Longer windows get no more faults, because a replay token has one bit for each. */
+const leasesMax = 200;
+
+/** Pauses a process just before a request leaves, or crashes it just afterward. */
+export const aroundRequests: Strategy = (sampler) => {
+  const pause = (host: number): Fault => ({ do: 'pause', host, forMs: sampler.leases(1.2, 1.8) });
+  const crash = (host: number): Fault => {
+    const forMs = sampler.downTime();
+    return { do: 'crash', host, network: 'reset', disk: 'last write kept', forMs };
+  };
+  // The pauses fill about half of the window, so that the service still makes progress.
+  const pauses = Math.max(3, perLease(sampler, 0.35));
+  const crashes = Math.max(2, perLease(sampler, 0.15));
+  return [
+    ...atWrites(sampler, { count: pauses, point: 'request made', fault: pause }),
+    ...atWrites(sampler, { count: crashes, point: 'request sent', fault: crash }),
+    ...atRequests(sampler, { count: 2, point: 'request made', fault: pause }),
+  ];
+};
+
+/** Resets a request's connection. Most requests have already left, and lose only the response. */
+export const requestResets: Strategy = (sampler) => {
+  const fault = (host: number): Fault => ({ do: 'storm', host, isRequest: true });
+  // A reset takes no time, so even a short window has room for many.
+  const count = Math.max(10, perLease(sampler, 0.5));
+  return [
+    ...atWrites(sampler, { count, point: 'request sent', fault }),
+    ...atRequests(sampler, { count: 3, point: 'request sent', fault }),
+    ...atRequests(sampler, { count: 3, point: 'request made', fault }),
+  ];
+};
+
+function perLease({ healAtMs, mesh }: FaultSampler, rate: number): number {
+  return Math.round(rate * Math.min(leasesMax, healAtMs / mesh.leaseMs));
+}
+
+/** Spreads faults over the window. Each one is aimed at the next kind of write. */
+function atWrites(sampler: FaultSampler, { count, fault, point }: Series): RequestStep[] {
+  const { healAtMs, random } = sampler;
+  const first = random.below(1_000);
+  return Array.from({ length: count }, (_, turn) => {
+    const afterMs = Math.floor((turn * healAtMs + random.between(0, healAtMs)) / count);
+    return { when: { aim: 'write', point, host: null, nth: first + turn, afterMs }, act: fault(0) };
+  });
+}
+
+/** Covers short scenarios, and writes that look like reads, such as `select transfer(…)`. */
+function atRequests(sampler: FaultSampler, { count, fault, point }: Series): RequestStep[] {
+  const { random } = sampler;
+  return Array.from({ length: count }, () => {
+    const host = sampler.host();
+    // The number of requests in a run is unknown, so cover several orders of magnitude.
+    const nth = random.between(1, random.pick([10, 30, 100, 300]));
+    return { when: { aim: 'request', point, host, nth }, act: fault(host) };
+  });
+}

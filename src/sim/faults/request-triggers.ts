@@ -1,0 +1,120 @@
+/** Decides which requests trigger the faults of a swarm's `requests` and `resets` options. */
+
+import type { Host } from '../world/host.ts';
+import type { Kernel } from '../world/kernel.ts';
+import type { PointEvent, Points } from '../world/point.ts';
+import type { OutsideRequest } from '../world/tcp.ts';
+import type { Fault, FaultStep, When } from './fault.ts';
+import { RecentWrites } from './recent-writes.ts';
+
+type Aim =
+  /** Waits for the host's `nth` request. */
+  | { readonly aim: 'request' }
+  /** Waits for the `nth` kind of write. The fault goes to whichever host makes that write. */
+  | { readonly aim: 'write'; readonly afterMs: number }
+  /** The fault has hit a write of this kind. */
+  | { readonly aim: 'hit'; readonly write: string };
+
+/** A step that only a swarm generates. A user's plan cannot contain one. */
+export interface RequestStep extends FaultStep {
+  readonly when: Exclude<When, { readonly atMs: number }> & Aim;
+}
+
+export function isRequestStep(step: FaultStep): step is RequestStep {
+  return 'aim' in step.when;
+}
+
+interface RequestTriggersSetup {
+  readonly kernel: Kernel;
+  readonly hosts: readonly Host[];
+  readonly points: Points;
+  /** Maps a step to the hosts that currently exist, or returns `null` to skip it. */
+  place(step: FaultStep): FaultStep | null;
+}
+
+/** Time in which a late write or a retry can finish, before the next fault could undo it. */
+const calmMs = 100;
+
+/** Time after `load` for connecting and migrating. A reset there keeps a correct service down. */
+const startupUs = 500_000;
+
+export class RequestTriggers {
+  readonly #setup: RequestTriggersSetup;
+  readonly #writes = new RecentWrites();
+  readonly #kinds = new WeakMap<OutsideRequest, string | undefined>();
+  readonly #calmUntilUs = new Map<Host, number>();
+  #impairedUntilUs = 0;
+
+  constructor(setup: RequestTriggersSetup) {
+    this.#setup = setup;
+    setup.points.defersRequests = true;
+    setup.points.listen(({ host, point, request }) => {
+      if (point !== 'request made' || request === undefined) return false;
+      const text = request.describe();
+      if (!this.#isStarting(host))
+        this.#kinds.set(request, this.#writes.add(request.connection, text));
+      return false;
+    });
+  }
+
+  /** A late write does harm only if the other nodes can take over, which these faults prevent. */
+  onFault(fault: Fault): void {
+    if (!('forMs' in fault && ['crash', 'partition', 'pause', 'suspend'].includes(fault.do)))
+      return;
+    const untilUs = this.#setup.kernel.nowUs + fault.forMs * 1_000;
+    this.#impairedUntilUs = Math.max(this.#impairedUntilUs, untilUs);
+  }
+
+  /** Calls `run` at most once, with a version of the step that names its host and its write. */
+  arm(step: RequestStep, run: (placed: RequestStep) => void): void {
+    const { hosts, kernel, points } = this.#setup;
+    const { when, act } = step;
+    const isTarget = this.#matcherOf(step);
+    points.listen((event) => {
+      if (event.point !== when.point || this.#spares(event.host, act)) return false;
+      if (!isTarget(event)) return false;
+      const forMs = 'forMs' in act ? act.forMs : 0;
+      this.#calmUntilUs.set(event.host, kernel.nowUs + (forMs + calmMs) * 1_000);
+      const host = hosts.indexOf(event.host);
+      const write = this.#kindOf(event);
+      run({
+        when: write === undefined ? { ...when, host } : { ...when, host, aim: 'hit', write },
+        act: 'host' in act ? { ...act, host } : act,
+      });
+      return true;
+    });
+  }
+
+  #matcherOf(step: RequestStep): (event: PointEvent) => boolean {
+    const { hosts, kernel, place } = this.#setup;
+    const { when } = step;
+    if (when.aim === 'write') {
+      const dueUs = kernel.nowUs + when.afterMs * 1_000;
+      return (event) => {
+        const kind = this.#kindOf(event);
+        return kernel.nowUs >= dueUs && kind !== undefined && kind === this.#writes.at(when.nth);
+      };
+    }
+    let left = when.nth;
+    return ({ host }) => {
+      const act = place(step)?.act;
+      if (act !== undefined && 'host' in act && hosts[act.host] === host) left -= 1;
+      return left === 0;
+    };
+  }
+
+  #kindOf({ request }: PointEvent): string | undefined {
+    return request && this.#kinds.get(request);
+  }
+
+  #spares(host: Host, fault: Fault): boolean {
+    const { nowUs } = this.#setup.kernel;
+    if ('forMs' in fault && nowUs < this.#impairedUntilUs) return true;
+    return nowUs < (this.#calmUntilUs.get(host) ?? 0) || this.#isStarting(host);
+  }
+
+  #isStarting({ process }: Host): boolean {
+    const { loadedAtUs } = process.application;
+    return loadedAtUs !== undefined && this.#setup.kernel.nowUs < loadedAtUs + startupUs;
+  }
+}
