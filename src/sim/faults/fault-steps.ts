@@ -21,6 +21,8 @@ export class FaultSteps {
   admits: (fault: Fault) => boolean = () => true;
   /** The steps that have begun, each mapped to a version that names the hosts it affected. */
   readonly placed: Map<FaultStep, FaultStep> = new Map();
+  /** When the `resets` option last broke a connection, by host index. */
+  readonly resetAtUs: Map<number, number> = new Map();
   readonly #setup: FaultStepsSetup;
   #requestTriggers: RequestTriggers | undefined;
   #isOver = false;
@@ -50,6 +52,7 @@ export class FaultSteps {
       if (act.do === 'pause' || act.do === 'crash') {
         this.#impairedUntilUs = Math.max(this.#impairedUntilUs, kernel.nowUs + act.forMs * 1_000);
       }
+      if ('isRequest' in placed.act) this.resetAtUs.set(placed.act.host, kernel.nowUs);
       this.#requestTriggers?.onFault(act);
       this.#setup.faults.apply(placed.act);
     };

@@ -21,6 +21,7 @@ import { ApplicationLog } from './application-log.ts';
 import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
 import { GoalTracker } from './goal-tracker.ts';
+import { isAssertion } from './is-assertion.ts';
 import { hostOf, instanceOf, meshOf, nameAt, outside, type ResolvedSim } from './resolve-sim.ts';
 import { placeStep } from './scheduled-faults.ts';
 import { ServiceChecks } from './service-checks.ts';
@@ -44,6 +45,9 @@ export interface RunStateSetup {
   /** The recorder that receives all events, if the run is traced. */
   readonly recorder?: TraceRecorder | undefined;
 }
+
+/** Time after an injected reset in which it is the likely cause of an error on its node. */
+const afterResetUs = 1_000_000;
 
 export class RunState {
   readonly options: ResolvedSim;
@@ -158,6 +162,10 @@ export class RunState {
     if (this.#failure !== null) return;
     this.#failure = { source, error, atMs: this.nowMs };
     this.#recorder?.onViolation(source, messageOf(error));
+    const host = this.hosts.findIndex(({ name }) => source === `node ${name}`);
+    const resetAtUs = this.faultSchedule.resetAtUs.get(host);
+    if (resetAtUs === undefined || isAssertion(error)) return;
+    if (this.world.kernel.nowUs < resetAtUs + afterResetUs) this.applicationLog.onCrashAfterReset();
   }
 
   /** Starts the fault schedule. */

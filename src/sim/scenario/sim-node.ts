@@ -6,6 +6,7 @@ import { isCausedByAbort } from '../../peer/locks/caused-by-abort.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
+import { isAssertion } from '../run/is-assertion.ts';
 import { restartOptionsOf } from '../run/resolve-restart.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { SimChangedOptions } from '../run/sim-options.ts';
@@ -13,7 +14,7 @@ import type { Host, Kill } from '../world/host.ts';
 import type { Death } from '../world/network.ts';
 import { SimClock } from './sim-clock.ts';
 import type { SimProcess, SimService } from './sim-process.ts';
-import { isAssertion, Program } from './sim-program.ts';
+import { Program } from './sim-program.ts';
 
 /** The id of a node, or its index in `sim.nodes`. */
 export type SimNodeName = string | number;

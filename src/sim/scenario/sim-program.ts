@@ -79,8 +79,3 @@ export class Program {
 function isAbortBy(reason: unknown, error: unknown): boolean {
   return isError(error) && error.name === 'AbortError' && error.cause === reason;
 }
-
-/** Returns whether `error` is a failed assertion from `node:assert`, vitest, chai or Jest. */
-export function isAssertion(error: unknown): boolean {
-  return Object(error).name === 'AssertionError' || 'matcherResult' in Object(error);
-}
