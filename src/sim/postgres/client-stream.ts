@@ -28,6 +28,8 @@ const shown = { start: 45, end: 110, value: 40 };
 
 export class ClientStream {
   wantsTls = false;
+  /** The database that the startup message names. A cancel request has none. */
+  database: string | undefined;
   readonly #prepared = new Map<string, string>();
   #unparsed: Buffer = Buffer.alloc(0);
   #messages: { readonly type: string; readonly bytes: Buffer }[] = [];
@@ -44,6 +46,7 @@ export class ClientStream {
       const length = this.#hasStarted ? 1 + rest.readUInt32BE(1) : rest.readUInt32BE(0);
       if (this.wantsTls || rest.length < length) break;
       const type = this.#hasStarted ? rest.toString('latin1', 0, 1) : 'p';
+      if (!this.#hasStarted) this.database = databaseOf(rest.toString('utf8', 8, length));
       this.#hasStarted = true;
       this.#messages.push({ type, bytes: rest.subarray(0, length) });
       this.#unparsed = rest.subarray(length);
@@ -74,6 +77,12 @@ export class ClientStream {
     };
     return { sql, describe };
   }
+}
+
+function databaseOf(startup: string): string | undefined {
+  const pairs = [...startup.matchAll(/([^\0]+)\0([^\0]*)\0/g)];
+  const fields = new Map(pairs.map(([, name, value]) => [name, value]));
+  return fields.get('database') || fields.get('user');
 }
 
 /** Formats the parameters of a Bind message, given the part after its two names. */

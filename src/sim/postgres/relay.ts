@@ -49,6 +49,7 @@ export class PostgresRelay {
   readonly #runState: RunState;
   readonly #client: SimPostgresClient;
   readonly #sessions = new Map<Session, TcpEnd>();
+  #database: string | undefined;
 
   constructor(runState: RunState, client: SimPostgresClient) {
     this.#runState = runState;
@@ -67,7 +68,10 @@ export class PostgresRelay {
     if (!tcp.listen({ host, port }, { process: null, accept, createDescriber }))
       refuse(act, 'call sim.postgres() only once for each address', `${host}:${port}`);
     tcp.cleanups.add(() => this.#close());
-    void this.#real(() => this.#query('select 1'));
+    void this.#real(async () => {
+      const rows = await this.#query<{ name: string }>('select current_database() as name');
+      this.#database = rows[0]?.name;
+    });
   }
 
   #accept(end: TcpEnd): void {
@@ -82,6 +86,8 @@ export class PostgresRelay {
           this.#runState.tcp.report(end, describe(), madeAtUs);
       }
       if (stream.wantsTls) session.problem = noTls;
+      if (stream.database && this.#database && stream.database !== this.#database)
+        this.#runState.serviceChecks.onOtherDatabase(stream.database, this.#database);
       void this.#real(() => this.#settle()).then(() => this.#respond());
     };
   }

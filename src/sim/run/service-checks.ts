@@ -82,6 +82,14 @@ export class ServiceChecks implements WorldListener {
     this.#fail('scenario', new Error(message));
   }
 
+  /** This is only a notice, because a test may use two databases on purpose. */
+  onOtherDatabase(used: string, expected: string): void {
+    const text =
+      `simulated code connected to the database "${used}", while the client of sim.postgres() ` +
+      `uses "${expected}". Its writes are real. Check the service's connection settings`;
+    this.#notice(`database ${used}`, text);
+  }
+
   onEnded(grants: number): void {
     if (!this.hasLoaded || grants > 0) return;
     const text = 'the loaded service never acquired a lock. Check that the scenario gives it work';

@@ -1,7 +1,8 @@
 /** Simulated processes use a real PostgreSQL server through their own driver. */
 
+import nodeConsole from 'node:console';
 import pg from 'pg';
-import { afterAll, afterEach, expect, test } from 'vitest';
+import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { runSim } from '../../../src/sim/index.ts';
 import { startPostgres } from '../../support/postgres.ts';
 import { errorOf } from '../../support/waiting.ts';
@@ -75,6 +76,16 @@ test('a report shows parameters and a race, and blocked statements never commit'
   expect(message).toContain(`a: ${add("'100'", "'1'")}`);
   expect(message).toContain('This seed may not replay');
   expect(await total()).toBe(0);
+});
+
+test.each([
+  ['postgres', []],
+  ['template1', [expect.stringMatching(/"template1", while .* uses "postgres"/)]],
+])('only a different database causes a notice: %s', async (name, notices) => {
+  const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+  const url = server.url.replace(/postgres$/, name);
+  await simulate((_sim, a) => a.run(() => new pg.Client(url).connect()));
+  expect(warn.mock.calls.flat()).toEqual(notices);
 });
 
 test.each([
