@@ -40,6 +40,9 @@ const pollMs = 5;
 /** Real time that the server gets for the relay's own queries, and for closing a session. */
 const serverMsMax = 5_000;
 
+/** Maximum virtual time between the execution of a single statement and its commit. */
+const commitMs = 1;
+
 const terminate: Batch = { types: 'X', bytes: Buffer.from('X\0\0\0\x04'), statements: [] };
 
 const noTls =
@@ -50,6 +53,7 @@ export class PostgresRelay {
   readonly #client: SimPostgresClient;
   readonly #sessions = new Map<Session, TcpEnd>();
   #database: string | undefined;
+  #isCommitScheduled = false;
 
   constructor(runState: RunState, client: SimPostgresClient) {
     this.#runState = runState;
@@ -68,6 +72,8 @@ export class PostgresRelay {
     if (!tcp.listen({ host, port }, { process: null, accept, createDescriber }))
       refuse(act, 'call sim.postgres() only once for each address', `${host}:${port}`);
     tcp.cleanups.add(() => this.#close());
+    // The test's own query must not wait for a row that a held statement has locked.
+    this.#runState.beforeReal.add(() => this.#commit({ canHold: false }));
     void this.#real(async () => {
       const rows = await this.#query<{ name: string }>('select current_database() as name');
       this.#database = rows[0]?.name;
@@ -88,8 +94,25 @@ export class PostgresRelay {
       if (stream.wantsTls) session.problem = noTls;
       if (stream.database && this.#database && stream.database !== this.#database)
         this.#runState.serviceChecks.onOtherDatabase(stream.database, this.#database);
-      void this.#real(() => this.#settle()).then(() => this.#respond());
+      void this.#real(() => this.#settle({ canHold: true })).then(() => this.#respond());
     };
+  }
+
+  /** Commits the held statements. `canHold` applies to those that are queued behind them. */
+  #commit(options: { readonly canHold: boolean }): void {
+    const held = [...this.#sessions.keys()].filter(({ isHeld }) => isHeld);
+    if (held.length === 0) return;
+    for (const session of held) session.commit();
+    void this.#real(() => this.#settle(options)).then(() => this.#respond());
+  }
+
+  #scheduleCommit(): void {
+    if (this.#isCommitScheduled) return;
+    this.#isCommitScheduled = true;
+    this.#runState.later(commitMs, () => {
+      this.#isCommitScheduled = false;
+      this.#commit({ canHold: true });
+    });
   }
 
   async #real(act: () => Promise<unknown>): Promise<void> {
@@ -100,14 +123,14 @@ export class PostgresRelay {
     }
   }
 
-  async #settle(): Promise<void> {
+  async #settle(options: { readonly canHold: boolean }): Promise<void> {
     const sessions = [...this.#sessions.keys()];
     while (this.#runState.failure === null) {
       const active = sessions.filter(({ isBlocked, isBusy }) => isBusy && !isBlocked);
       await Promise.all(active.map((session) => session.untilFinished(pollMs)));
       for (const { problem } of sessions) if (problem !== null) throw new Error(problem);
       if (await this.#hasProgress(sessions)) continue;
-      if (!sessions.some((session) => session.sendNext())) return;
+      if (!sessions.some((session) => session.sendNext(options))) return;
     }
   }
 
@@ -121,6 +144,9 @@ export class PostgresRelay {
     );
     if (rows.filter(({ blockers }) => blockers.length > 0).length > 1)
       this.#runState.hasDatabaseRace = true;
+    // A waiter already has its snapshot, and further waiters would wake in no fixed order.
+    for (const session of idle)
+      if (rows.some(({ blockers }) => blockers.includes(session.pid))) session.commit();
     // The server itself resolves a deadlock, or a wait for a foreign session such as autovacuum.
     const stuck = new Set(idle.map(({ pid }) => pid));
     stuck.delete(0);
@@ -136,6 +162,7 @@ export class PostgresRelay {
   #respond(): void {
     for (const [session, end] of this.#sessions) {
       this.#runState.hasDatabaseRace ||= session.wasInterrupted;
+      if (session.isHeld) this.#scheduleCommit();
       const bytes = session.takeOutput();
       if (bytes.length > 0) end.write(bytes);
       if (!session.isClosed) continue;

@@ -14,12 +14,20 @@ const completionTypes = '123TnCIs';
 /** The error field with the code of a timeout, a cancellation or a termination. */
 const interruption = /\0C(25P0[34]|55P03|57014|57P0\d)\0/;
 
+/** A SELECT is assumed to only read, unless it starts with a call, as in `select transfer($1)`. */
+const read = /^\s*select\b(?!\s+(\*\s+from\s+)?[\w."]+\()/i;
+
+const flush = Buffer.from('H\0\0\0\x04');
+const sync: Batch = { types: 'S', bytes: Buffer.from('S\0\0\0\x04'), statements: [] };
+
 export class Session {
   readonly queue: Batch[] = [];
   /** The process id of the session's backend. */
   pid = 0;
   isBlocked = false;
   isClosed = false;
+  /** Whether a statement outside a transaction waits for `commit()`, so that others overlap it. */
+  isHeld = false;
   /** Whether the server has interrupted this session at a moment that depends on real time. */
   wasInterrupted = false;
   /** Why the run cannot continue, and what to do about it. */
@@ -28,6 +36,7 @@ export class Session {
   #socket: Socket | undefined;
   #running: Batch | undefined;
   #completions = 0;
+  #isInTransaction = false;
   /** After an error, the server ignores all messages until the next Sync. */
   #isSkipping = false;
   #unparsed: Buffer[] = [];
@@ -47,10 +56,12 @@ export class Session {
   }
 
   /** @returns whether there was a batch that could be sent */
-  sendNext(): boolean {
-    if (this.isBusy || this.isClosed) return false;
-    const batch = this.queue.shift();
-    if (batch === undefined) return false;
+  sendNext({ canHold }: { readonly canHold: boolean }): boolean {
+    if (this.isBusy || this.isClosed || this.isHeld) return false;
+    const next = this.queue.shift();
+    if (next === undefined) return false;
+    this.isHeld = canHold && !this.#isInTransaction && commitsAtSync(next);
+    const batch = this.isHeld ? withoutSync(next) : next;
     this.#running = batch;
     this.#completions = 0;
     this.#socket ??= this.#connect();
@@ -69,7 +80,15 @@ export class Session {
     });
   }
 
+  /** Queues the Sync that a held statement lacks. */
+  commit(): void {
+    if (this.isHeld) this.queue.unshift(sync);
+    this.isHeld = false;
+  }
+
   takeOutput(): Buffer {
+    // A client must not see the result of a write that has not committed.
+    if (this.isHeld && !this.isClosed) return Buffer.alloc(0);
     return Buffer.concat(this.#output.splice(0));
   }
 
@@ -112,6 +131,7 @@ export class Session {
 
   #onMessage(type: string, body: Buffer): void {
     if (type === 'E' && interruption.test(String(body))) this.wasInterrupted = true;
+    if (type === 'Z') this.#isInTransaction = String(body) !== 'I';
     if (type === 'K') this.pid = body.readInt32BE(0);
     if (type === 'E' || type === 'Z') this.#isSkipping = type === 'E';
     if (completionTypes.includes(type)) this.#completions += 1;
@@ -136,4 +156,18 @@ export class Session {
     this.#output.push(Buffer.concat(this.#partial.splice(0)));
     this.#onFinished();
   }
+}
+
+/** In the extended protocol, a write outside a transaction commits at Sync, not at Execute. */
+function commitsAtSync({ statements, types }: Batch): boolean {
+  return types.endsWith('ES') && statements.some(({ sql }) => !read.test(sql));
+}
+
+/** Replaces the final Sync with a Flush, which makes the server respond without committing. */
+function withoutSync({ bytes, statements, types }: Batch): Batch {
+  return {
+    types: `${types.slice(0, -1)}H`,
+    bytes: Buffer.concat([bytes.subarray(0, -sync.bytes.length), flush]),
+    statements,
+  };
 }

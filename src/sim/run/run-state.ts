@@ -74,6 +74,8 @@ export class RunState {
   readonly onDeath: Set<(host: Host) => void> = new Set();
   /** Listeners that are called before `heal` ends the faults. */
   readonly onHeal: Set<() => void> = new Set();
+  /** Listeners that are called before `sim.real` queues its work. */
+  readonly beforeReal: Set<() => void> = new Set();
   readonly checks: CheckRunner | null;
   /** The scheduler that injects the scheduled faults. */
   readonly faultSchedule: FaultSteps;

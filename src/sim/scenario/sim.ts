@@ -416,7 +416,9 @@ export class Sim {
    */
   async real<Result>(act: () => Result | Promise<Result>): Promise<Result> {
     functionOf('call', act, 'the real work');
-    return await (currentRun() === undefined ? act() : callReal(this.#runState, act));
+    if (currentRun() === undefined) return await act();
+    for (const notify of this.#runState.beforeReal) notify();
+    return await callReal(this.#runState, act);
   }
 
   /**

@@ -65,6 +65,55 @@ test('the server resolves a deadlock', () =>
     expect([results.sort(), await sim.real(total)]).toEqual([['40P01', undefined], 2]);
   }));
 
+/** Sends a statement from all nodes at the same moment, once with each id from 11 to 20. */
+function race(sim, sql) {
+  const start = sim.now;
+  async function program() {
+    const pool = new pg.Pool({ connectionString: server.url });
+    for (let id = 11; id <= 20; id++) {
+      await sim.sleep(start + id * 100 - sim.now);
+      await pool.query(sql, [id]);
+    }
+  }
+  return Promise.all(sim.nodes.map((node) => node.run(program)));
+}
+
+const open = `insert into account select $1::int, 1
+  where not exists (select from account where id = $1)`;
+
+test.each([
+  ['an insert', open],
+  ['a function call', 'select open($1)'],
+])('single statements overlap: %s', (_name, sql) =>
+  simulate(async (sim) => {
+    const create = `create or replace function open(int) returns void language sql as '${open}'`;
+    await sim.real(() => db.query(create));
+    await race(sim, sql);
+    expect(await sim.real(total)).toBeGreaterThan(10);
+  }),
+);
+
+test('overlapping updates of one row all commit, in a repeatable order', async () => {
+  const warn = vi.spyOn(nodeConsole, 'warn');
+  await simulate(async (sim) => {
+    await race(sim, add('sign($1::int)'));
+    expect(await sim.real(total)).toBe(30);
+  });
+  expect(warn).not.toHaveBeenCalled();
+});
+
+test('sim.real() never waits for the row of a single statement', () =>
+  simulate(async (sim, a) => {
+    void a.run(() => execute({ text: add('$1'), values: [1] }));
+    while ((await sim.real(() => db.query(add(0)).then(total))) === 0) await sim.sleep(0.2);
+  }));
+
+test('a single statement that fails reports its error', () =>
+  simulate(async (_sim, a) => {
+    const divide = () => errorOf(execute({ text: add('$1 / balance'), values: [1] }));
+    expect(await a.run(divide)).toMatchObject({ code: '22012' });
+  }));
+
 test('a report shows parameters and a race, and blocked statements never commit', async () => {
   const run = simulate(async (sim, a, b, c) => {
     await a.run(() => execute('begin', { text: add('$1', '$2'), values: [100, 1] }));
