@@ -1,0 +1,36 @@
+/** A write's kind depends on its place in the program, and not on its values. */
+
+import { expect, test } from 'vitest';
+import { RecentWrites } from '../../../src/sim/faults/recent-writes.ts';
+
+test.each([
+  ["insert into orders values ('a; b')", 'insert into orders'],
+  ['/* app */ -- note\n delete from orders', 'delete from orders'],
+  ['with gone as (delete from orders) select 1', 'with gone as'],
+  ['PUT /orders/3f2a-bc/items?at=noon', 'PUT /orders/*/items'],
+  ["SET price:7 'high'", 'SET price:* *'],
+  ['async () => { save(); }', 'async () => { save(); }'],
+  ['begin; update orders set paid; select 1; commit', 'commit of update orders set'],
+  ['begin; select 1; commit', undefined],
+  ['with open as (select 1) table open', undefined],
+  ['set search_path to app', undefined],
+  ['GET /orders', undefined],
+])('the kind of %j is %s', (request, kind) => {
+  expect(new RecentWrites().add({}, request)).toBe(kind);
+});
+
+test('a COMMIT is not named after a write outside its transaction', () => {
+  const writes = new RecentWrites();
+  const connection = {};
+  writes.add(connection, 'delete from orders');
+  expect(writes.add({}, 'commit')).toBeUndefined();
+  expect(writes.add(connection, 'begin; commit')).toBeUndefined();
+});
+
+test('a rare write gets its turn, until it is forgotten', () => {
+  const writes = new RecentWrites();
+  for (const request of ['rare', ...Array(39).fill('common')]) writes.add({}, request);
+  expect([writes.at(0), writes.at(1)]).toEqual(['rare', 'common']);
+  writes.add({}, 'common');
+  expect([writes.at(0), writes.at(1)]).toEqual(['common', 'common']);
+});
