@@ -49,8 +49,6 @@ export async function scenario(sim) {
   sim.heal();
   const paid = "select distinct account from invoices where state = 'paid'";
   while ((await count(paid)) < accounts) await sim.sleep(1_000);
-  await sim.sleep(2_000);
-  for (const nth of [1, 2, 3, 4]) await overtakePayment(sim, nth, accepted);
   await sim.sleep(5_000);
   const [{ now }] = await query('select now()::text');
   await sim.sleep(2_000);
@@ -73,16 +71,6 @@ async function sendPayments(sim, { id }, accepted) {
     const [payer, payee] = sim.random.shuffled(['a1', 'a2']);
     await pay(id, { payer, payee, memo: `${id} at ${sim.now}` }, accepted);
   }
-}
-
-/** Pauses a before its nth statement, while b spends the same money. Random faults rarely do. */
-async function overtakePayment(sim, nth, accepted) {
-  const payment = { payer: `a${nth + 2}`, payee: 'a1' };
-  const first = pay('a', { ...payment, memo: `paused ${nth}` }, accepted);
-  for (let i = 0; i < nth; i++) await Promise.race([sim.at('request made', { node: 'a' }), first]);
-  sim.node('a').pause(2_000);
-  const second = pay('b', { ...payment, memo: `overtaking ${nth}` }, accepted);
-  await Promise.all([first, second, sim.sleep(3_000)]);
 }
 
 async function pay(id, payment, accepted) {

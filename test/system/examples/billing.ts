@@ -1,5 +1,5 @@
 /**
- * `npm run test:billing`: the manual's recipe finds ten bugs in examples/billing within ten seeds
+ * `npm run test:billing`: the manual's recipe finds ten bugs in examples/billing within five seeds
  * each, and passes the correct service. It starts a private PostgreSQL server.
  */
 
@@ -107,7 +107,8 @@ async function find({ edits, file, symptom }: Bug): Promise<number> {
       source = source.replace(before, after);
     }
     writeFileSync(join(copy, file), source);
-    const failure = await simulate(copy, { shrink: false, twice: false }).catch((error) => error);
+    const options = { seeds: 5, shrink: false, twice: false };
+    const failure = await simulate(copy, options).catch((error) => error);
     assert(failure instanceof SimFailure, `No seed found the bug with the symptom ${symptom}`);
     assert.match(String(failure.cause), symptom);
     return failure.seed;
