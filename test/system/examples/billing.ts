@@ -4,6 +4,8 @@
  */
 
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -88,6 +90,9 @@ const bugs: Readonly<Record<string, Bug>> = {
   },
 };
 
+const manualBugs = ['a check without fencing', 'a retry after a lost COMMIT response'];
+const firstSeed = 8_001;
+
 const example = join(projectRoot(), 'examples/billing');
 
 async function simulate(directory: string, changes: SimOptions): Promise<unknown> {
@@ -95,8 +100,8 @@ async function simulate(directory: string, changes: SimOptions): Promise<unknown
   return runSim({ ...options, ...changes }, scenario).finally(() => db.end());
 }
 
-/** @returns the first seed that finds the bug */
-async function find({ edits, file, symptom }: Bug): Promise<number> {
+/** Calls `use` with a copy of the example that has the bug. */
+async function withBug<T>({ edits, file }: Bug, use: (copy: string) => Promise<T>): Promise<T> {
   // Inside the project, so that the copy finds its packages.
   const copy = mkdtempSync(join(projectRoot(), 'dist/billing-'));
   try {
@@ -107,14 +112,39 @@ async function find({ edits, file, symptom }: Bug): Promise<number> {
       source = source.replace(before, after);
     }
     writeFileSync(join(copy, file), source);
-    const options = { seeds: 5, shrink: false, twice: false };
-    const failure = await simulate(copy, options).catch((error) => error);
-    assert(failure instanceof SimFailure, `No seed found the bug with the symptom ${symptom}`);
-    assert.match(String(failure.cause), symptom);
-    return failure.seed;
+    return await use(copy);
   } finally {
     rmSync(copy, { recursive: true });
   }
+}
+
+/** @returns the first seed that finds the bug */
+async function find(copy: string, { symptom }: Bug): Promise<number> {
+  const options = { seeds: 5, shrink: false, twice: false };
+  const failure = await simulate(copy, options).catch((error) => error);
+  assert(failure instanceof SimFailure, `No seed found the bug with the symptom ${symptom}`);
+  assert.match(String(failure.cause), symptom);
+  return failure.seed;
+}
+
+/** Runs the test from the manual once per seed, and counts the seeds that fail its invariants. */
+async function countFinds(copy: string): Promise<number> {
+  const manual = readFileSync(join(projectRoot(), 'docs/testing.md'), 'utf8');
+  const code = manual.split(/```(?:js)?\n/).find((part) => part.includes('  sim.postgres(db);'));
+  assert(code, 'testing.md must contain the test');
+  const perSeed = code
+    .replace('simTest(', `for (let seed = ${firstSeed}; seed < ${firstSeed + 20}; seed++) simTest(`)
+    .replace('seeds: 10', 'seeds: [seed], shrink: false');
+  writeFileSync(join(copy, 'test/manual.test.mjs'), perSeed);
+  const vitest = join(projectRoot(), 'node_modules/vitest/vitest.mjs');
+  const config = join(projectRoot(), 'examples/simulate-vitest/vitest.config.ts');
+  const output = ['--reporter=json', '--outputFile=report.json'];
+  const args = [vitest, 'run', 'manual', '--root=.', '-c', config, ...output];
+  await once(spawn(process.execPath, args, { cwd: copy, stdio: 'ignore' }), 'exit');
+  const [file] = JSON.parse(readFileSync(join(copy, 'report.json'), 'utf8')).testResults;
+  const tests: { failureMessages: string[] }[] = file.assertionResults;
+  assert.equal(tests.length, 20, file.message);
+  return tests.filter((it) => it.failureMessages.join().includes('to deeply equal []')).length;
 }
 
 const flags = readFlags('[--seeds 50]', { seeds: { type: 'string', default: '50' } });
@@ -128,7 +158,15 @@ const cases: Cases = {
   },
 };
 for (const [name, bug] of Object.entries(bugs)) {
-  cases[`the test finds ${name}`] = async () => console.log(`Seed ${await find(bug)} fails`);
+  cases[`the test finds ${name}`] = async () => {
+    console.log(`Seed ${await withBug(bug, (copy) => find(copy, bug))} fails`);
+  };
+  if (!manualBugs.includes(name)) continue;
+  cases[`the manual's test finds ${name}`] = async () => {
+    const count = await withBug(bug, countFinds);
+    console.log(`${count} of 20 seeds fail`);
+    assert(count >= 15, 'At least 15 seeds must find the bug');
+  };
 }
 const server = await startPostgres();
 process.once('exit', server.stop).once('SIGINT', () => process.exit(130));
