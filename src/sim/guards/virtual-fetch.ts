@@ -56,10 +56,12 @@ export const virtualFetch: StandIn = async ({ clock, real }, input: string, init
     dispatch: (options: DispatchOptions, handler: Handler) =>
       new Exchange(options, handler, compression).start(),
   };
-  const body = hasBlob(init?.body) ? await readBody(init?.body, headers) : undefined;
+  const body = hasBlob(init?.body) ? blobOf(await readBody(init?.body, headers)) : undefined;
+  // Any `init` resets these two fields of a `Request`.
+  const { referrer, referrerPolicy } = Object(init ?? input);
   // A spread would drop the getters of an `init` that is a `Request` or an `AbortController`.
   const options = new Proxy(
-    { body, dispatcher, headers },
+    { body, dispatcher, headers, referrer, referrerPolicy },
     { get: (own, name) => Reflect.get(own, name) ?? Object(init)[name] },
   );
   try {
@@ -226,6 +228,11 @@ function headersOf(given: object): Headers {
 
 function hasBlob(body: unknown): boolean {
   return ['Blob', 'File', 'FormData'].includes(Object(body)[Symbol.toStringTag]);
+}
+
+/** Creates a blob that takes no real time to read. Node 20 cannot redirect a `Buffer` body. */
+function blobOf(bytes: Buffer): Blob {
+  return Object.assign(new Blob([bytes]), { stream: () => new Response(bytes).body });
 }
 
 /** Reads a whole request body. Adds the type of a blob or a form to `headers`. */

@@ -78,6 +78,7 @@ test.each([
   ['302', post],
   ['303', { ...post, method: 'PUT' }],
   ['307', post],
+  ['307', { ...post, body: new Blob(['text'], { type: 'text/csv' }) }],
   ['302', { redirect: 'manual' }],
   ['302', { redirect: 'error' }],
   ['loop', {}],
@@ -109,6 +110,14 @@ test('for a Request that asks for compression, as either argument', () =>
       const read = async (it) => [it.headers.get('content-encoding'), await it.text()];
       return [await fetch(create()).then(read), await fetch(url, create()).then(read)];
     }),
+  ));
+
+test('for a Request with a referrer', () =>
+  expectSameAsNode(() =>
+    withServer(
+      ({ headers }, response) => response.end(headers.referer?.split('/').at(-1)),
+      async (url) => (await fetch(new Request(url, { referrer: `${url}/page` }))).text(),
+    ),
   ));
 
 test('for a request that follows an abort right after a response', () =>
