@@ -84,7 +84,9 @@ export function patchSocketWrites(): Patch[] {
   return (['write', 'end'] as const).map((method) => {
     const guard = guardWith(Socket.prototype[method], {
       apply: (target, socket, args) => {
-        if (isInService() && socket.fd === undefined && !virtualSockets.has(socket)) {
+        // A scenario may use the test's client even late. A dropped query would block later tests.
+        const isGuarded = isInService() && !currentRun()?.clock?.isScenario;
+        if (isGuarded && socket.fd === undefined && !virtualSockets.has(socket)) {
           // There is no run left to fail, so drop the data.
           if (isLate()) return method === 'end' ? socket : false;
           const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;

@@ -57,6 +57,20 @@ test.each([
   expect(output).toEqual([result, 'awake', 'outside']);
 });
 
+test("a scenario can still use the test's own connection, which later tests share", async () => {
+  const output = await outputOf(`
+    const server = net.createServer((it) => it.on('data', (data) => log(String(data))));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const socket = net.connect(server.address().port, '127.0.0.1');
+    await once(socket, 'connect');
+    await simulate(() => {}, () => gate.then(() => socket.write('query')));
+    open();
+    await turn();
+    await once(socket.end(), 'close');
+    server.close();`);
+  expect(output).toEqual(['passed', 'query']);
+});
+
 test('a real timer that fails a run never fires', async () => {
   const output = await outputOf(`
     await simulate(() => {
