@@ -88,7 +88,10 @@ export function patchSocketWrites(): Patch[] {
         const isGuarded = isInService() && !currentRun()?.clock?.isScenario;
         if (isGuarded && socket.fd === undefined && !virtualSockets.has(socket)) {
           // There is no run left to fail, so drop the data.
-          if (isLate()) return method === 'end' ? socket : false;
+          if (isLate()) {
+            warnOfDroppedData();
+            return method === 'end' ? socket : false;
+          }
           const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
           const insteadInPackage = `create the client inside your program, or ${mockAdvice}`;
           if (method === 'write' || (args[0] && !isCallable(args[0])))
@@ -99,6 +102,18 @@ export function patchSocketWrites(): Patch[] {
     });
     return patchOwn(Socket.prototype, method, guard);
   });
+}
+
+let hasDroppedData = false;
+
+/** The connection's client now waits forever, which can block a later test that shares it. */
+function warnOfDroppedData(): void {
+  if (hasDroppedData) return;
+  hasDroppedData = true;
+  console.warn(
+    'A simulated process used a real connection after its run. The data was dropped, so that ' +
+      'client may hang. Create the client inside your program, or use sim.real().',
+  );
 }
 
 /** Guards the method that all zlib streams inherit. Synchronous use of such an object skips it. */
@@ -137,9 +152,12 @@ const hooks: SimulatorHooks = {
 };
 
 /** A request has reached an undici dispatcher that is not simulated. */
-function onFetch(): void {
+function onFetch(message: unknown): void {
+  if (!currentRun()) return;
   const instead = `import undici before the run and use its default dispatcher, or ${mockAdvice}`;
-  if (currentRun()) reportEscape({ label: 'fetch', instead });
+  reportEscape({ label: 'fetch', instead });
+  // A queued request would be sent from a callback outside the run, unless it is marked like this.
+  Reflect.set(Object(message).request, 'aborted', true);
 }
 
 function onResource(id: number, type: string, ...[, resource]: [number, object]): void {

@@ -54,7 +54,27 @@ test.each([
     await turn();
     await once(socket.end('outside'), 'close');
     server.close();`);
-  expect(output).toEqual([result, 'awake', 'outside']);
+  expect(output).toEqual([expect.stringContaining('was dropped'), result, 'awake', 'outside']);
+});
+
+test('a late request is not sent by a dispatcher that the test also uses', async () => {
+  const output = await outputOf(`
+    const { createServer } = await import('node:http');
+    const server = createServer((request, response) => response.end(log(request.url)));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const [savedFetch] = [fetch, Headers];
+    const globalOf = (version) => globalThis[Symbol.for('undici.globalDispatcher.' + version)];
+    const agent = [2, 1].map(globalOf).find((it) => /^_?Agent$/.test(it?.constructor.name));
+    const dispatcher = new agent.constructor({ connections: 1 });
+    const get = (path) =>
+      savedFetch('http://127.0.0.1:' + server.address().port + path, { dispatcher });
+    await simulate(() => gate.then(() => get('/late')));
+    const first = get('/first');
+    open();
+    await first;
+    await get('/last');
+    process.exit();`);
+  expect(output).toEqual(['passed', '/first', '/last']);
 });
 
 test("a scenario can still use the test's own connection, which later tests share", async () => {
