@@ -58,7 +58,7 @@ export const virtualFetch: StandIn = async ({ clock, real }, input: string, init
   };
   const body = hasBlob(init?.body) ? blobOf(await readBody(init?.body, headers)) : undefined;
   // Any `init` resets these two fields of a `Request`.
-  const { referrer, referrerPolicy } = Object(init ?? input);
+  const { referrer, referrerPolicy } = init ?? inheritedFrom(Object(input));
   // A spread would drop the getters of an `init` that is a `Request` or an `AbortController`.
   const options = new Proxy(
     { body, dispatcher, headers, referrer, referrerPolicy },
@@ -228,6 +228,11 @@ function headersOf(given: object): Headers {
 
 function hasBlob(body: unknown): boolean {
   return ['Blob', 'File', 'FormData'].includes(Object(body)[Symbol.toStringTag]);
+}
+
+/** Returns what `fetch(request)` keeps of the referrer, which depends on the Node version. */
+function inheritedFrom({ referrer, referrerPolicy, url }: Request): RequestInit {
+  return url ? new Request(new Request(url, { referrer, referrerPolicy })) : {};
 }
 
 /** Creates a blob that takes no real time to read. Node 20 cannot redirect a `Buffer` body. */
