@@ -49,7 +49,8 @@ async function compile(_: StandInCall, ...args: unknown[]): Promise<unknown> {
 
 async function instantiate(_: StandInCall, ...args: unknown[]): Promise<unknown> {
   const [source, imports, options] = args;
-  if (source instanceof WebAssembly.Module) return new WebAssembly.Instance(source, imports);
+  const isModule = Object(source)[Symbol.toStringTag] === 'WebAssembly.Module';
+  if (isModule) return new WebAssembly.Instance(source, imports);
   const module = new WebAssembly.Module(source, options);
   return { module, instance: new WebAssembly.Instance(module, imports) };
 }
