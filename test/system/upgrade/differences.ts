@@ -70,6 +70,24 @@ const simulatedIo = {
 
 export const differences: readonly Difference[] = [
   {
+    commits: ['84790533'],
+    file: 'test/sim/guards/virtual-network.portable.long.test.ts',
+    tests: [
+      'a crash during a request gives',
+      'resets fail applied and unapplied requests of a socket',
+      'an abort right after a response',
+      'fetch gives up on a server',
+    ],
+    kind: 'a corrected wrong result',
+    reason: "Node's fetch rejects port 7, and reports a closed connection as UND_ERR_SOCKET.",
+    edits: [
+      ['listen(7)', 'listen(8)'],
+      ['localhost:7', 'localhost:8'],
+      // The table's code is part of the test's name, which must not change.
+      ['.toBe(result)', ".toBe('UND_ERR_SOCKET')"],
+    ],
+  },
+  {
     ...earlyExit,
     file: 'test/sim/guards/ordinary-code.test.ts',
     tests: ['ends alone with call 0'],
