@@ -16,7 +16,7 @@ import { copiesPackageImports } from './module-copies.ts';
 import { guardWith, isCallable, type Patch, patch, patchOwn } from './patch.ts';
 import { awaitIfAddon } from './pool-work.ts';
 import { RealWorldError, type RefusedCall } from './real-world-error.ts';
-import { currentApplication, currentRun, isLate } from './run-context.ts';
+import { currentApplication, currentRun, isLate, runIn } from './run-context.ts';
 
 const peerAdvice =
   'call createPeer() inside node.run(). If a module keeps the peer, import ' +
@@ -87,9 +87,9 @@ export function patchSocketWrites(): Patch[] {
         // A scenario may use the test's client even late. A dropped query would block later tests.
         const isGuarded = isInService() && !currentRun()?.clock?.isScenario;
         if (isGuarded && socket.fd === undefined && !virtualSockets.has(socket)) {
-          // There is no run left to fail, so drop the data.
+          // There is no run left to fail.
           if (isLate()) {
-            warnOfDroppedData();
+            closeAfterLateWrite(socket);
             return method === 'end' ? socket : false;
           }
           const instead = `connect inside your program, use sim.real(), or ${mockAdvice}`;
@@ -104,15 +104,13 @@ export function patchSocketWrites(): Patch[] {
   });
 }
 
-let hasDroppedData = false;
-
-/** The connection's client now waits forever, which can block a later test that shares it. */
-function warnOfDroppedData(): void {
-  if (hasDroppedData) return;
-  hasDroppedData = true;
+/** If the data were only dropped, the connection's client would wait forever for a response. */
+function closeAfterLateWrite(socket: Socket): void {
+  if (socket.destroyed) return;
+  runIn(undefined, () => socket.destroy());
   console.warn(
-    'A simulated process used a real connection after its run. The data was dropped, so that ' +
-      'client may hang. Create the client inside your program, or use sim.real().',
+    'A simulated process wrote to a real connection after its run. Nothing was sent, and the ' +
+      'connection was closed. Create the client inside your program, or use sim.real().',
   );
 }
 

@@ -12,10 +12,11 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import timers from 'node:timers';
-import { detectEscapes, patchSocketWrites, patchZlibStreams } from './escapes.ts';
+import { detectEscapes, patchSocketWrites, patchZlibStreams, virtualSockets } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
 import { patchHooksThread } from './hooks-thread.ts';
 import { setLatePatches, watchLateCode } from './late-code.ts';
+import { patchListeners } from './listeners.ts';
 import { patchRequire } from './module-copies.ts';
 import {
   type Callable,
@@ -106,6 +107,8 @@ function patchAll(): readonly Patch[] {
       if (isCallable(owner[name])) made.push(patch(owner, name, clearing(owner[name])));
     }
   }
+  // The guards of `process` wrap the methods that it inherits, so those must be patched first.
+  made.push(...patchListeners());
   made.push(...patchProcess(), patchRequire(), ...patchSocketWrites(), patchZlibStreams());
   made.push(patchAgentNames(), patchHooksThread(), patchServerClose(), ...patchDispatchers());
   stopDetecting = detectEscapes();
@@ -192,7 +195,9 @@ function guardOf(original: Callable, call: RefusedCall): Callable {
 
 /** After a run, an error for an unknown address would only reach an unrelated test. */
 function neverConnect(self: unknown): Socket {
-  return Object.assign(self instanceof Socket ? self : new Socket(), { connecting: true });
+  const socket = self instanceof Socket ? self : new Socket();
+  virtualSockets.add(socket);
+  return Object.assign(socket, { connecting: true });
 }
 
 /**

@@ -8,13 +8,14 @@ import { createHook } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import { detectEscapes } from './escapes.ts';
 import { isInPlace, type Patch, unpatch } from './patch.ts';
-import { isLate, type Simulation } from './run-context.ts';
+import { isLate, type Run, runIn, type Simulation } from './run-context.ts';
 
 /** The patches of the last installation. Empty while the guards are installed. */
 let removed: readonly Patch[] = [];
 let undo: (() => void) | undefined;
 /** The async id of the late callback that is running. */
 let runningId: number | undefined;
+const noAsyncId = -1;
 
 const hook = createHook({
   // Node reports only the callbacks of promises that were created under an `init` hook.
@@ -45,6 +46,18 @@ export function watchLateCode(simulation: Simulation): void {
   simulations.register(simulation, undefined);
   reachableCount += 1;
   hook.enable();
+}
+
+/** Runs simulated code that is called from outside its run, whether or not that run has ended. */
+export function resumeIn<T>(run: Run, body: () => T): T {
+  if (removed.length === 0 || runningId !== undefined) return runIn(run, body);
+  runningId = noAsyncId;
+  undo ??= reapply(removed);
+  try {
+    return runIn(run, body);
+  } finally {
+    leave();
+  }
 }
 
 export function setLatePatches(patches: readonly Patch[]): void {

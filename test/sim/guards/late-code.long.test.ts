@@ -8,7 +8,7 @@ async function outputOf(program) {
   await Recipes.use([], async (recipes) => {
     recipes.write(
       'main.mjs',
-      `import { once } from 'node:events';
+      `import { EventEmitter, getEventListeners, once } from 'node:events';
       import net from 'node:net';
       import timers, { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
       import { runSim } from 'lockmesh/sim';
@@ -47,14 +47,100 @@ test.each([
       sleep(1, 'named import').then(log);
       net.connect(port, '127.0.0.1').end('new socket');
       fetch('http://127.0.0.1:' + port).then(log, log);
-      socket.write('old socket');
       log('awake');
     }, ${finish});
     open();
     await turn();
     await once(socket.end('outside'), 'close');
     server.close();`);
-  expect(output).toEqual([expect.stringContaining('was dropped'), result, 'awake', 'outside']);
+  expect(output).toEqual([result, 'awake', 'outside']);
+});
+
+test("a late write closes the test's connection, so that its client does not hang", async () => {
+  const output = await outputOf(`
+    const server = net.createServer((it) => it.on('data', (data) => log(String(data))));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const socket = net.connect(server.address().port, '127.0.0.1');
+    await once(socket, 'connect');
+    await simulate(() => gate.then(() => socket.write('query')));
+    socket.on('close', () => setTimeout(log, 1, 'closed')).unref();
+    server.close();
+    setTimeout(process.exit, 20_000).unref();
+    open();`);
+  expect(output).toEqual([expect.stringContaining('connection was closed'), 'passed', 'closed']);
+});
+
+const listenerOutput = (listen, fire) =>
+  outputOf(`
+    const emitter = new EventEmitter();
+    const controller = new AbortController();
+    const { signal } = controller;
+    const fire = () => emitter.emit('abort') || controller.abort();
+    function listener() {
+      log('called');
+      setTimeout(log, 1, 'timer');
+      Promise.resolve().then(() => setTimeout(log, 1, 'timer after a promise'));
+    }
+    const program = () => void (${listen});
+    ${fire}`);
+
+test.each([
+  "emitter.on('abort', listener)",
+  "emitter.once('abort', listener)",
+  "emitter.prependOnceListener('abort', listener)",
+  "signal.addEventListener('abort', listener)",
+  "signal.addEventListener('abort', { handleEvent: listener })",
+  'signal.onabort = listener',
+  'AbortSignal.any([signal]).onabort = listener',
+])('after the run, a listener gets no real timer: %s', async (listen) => {
+  const output = await listenerOutput(
+    listen,
+    `await simulate(program);
+    fire();
+    log(setTimeout === saved.setTimeout);`,
+  );
+  expect(output).toEqual(['passed', 'called', 'true']);
+});
+
+test('a listener that real code calls during the run gets virtual timers', async () => {
+  const output = await listenerOutput(
+    "emitter.on('abort', listener)",
+    `await runSim({}, async (sim) => {
+      await sim.node('a').run(program);
+      await sim.real(() => (fire(), sleep(20)));
+      log('virtual time continues');
+      await sim.sleep(10);
+    });`,
+  );
+  expect(output).toEqual(['called', 'virtual time continues', 'timer', 'timer after a promise']);
+});
+
+test("a process's listeners can be listed and removed as in Node", async () => {
+  const output = await outputOf(`
+    const emitter = new EventEmitter();
+    const { signal } = new AbortController();
+    const listener = function (value) { log(value, this === emitter); };
+    await simulate(() => {
+      emitter.on('on', listener).once('once', listener).once('removed', listener);
+      emitter.off('removed', listener);
+      for (const _ of [1, 2]) signal.addEventListener('abort', listener);
+      log(getEventListeners(signal, 'abort').length);
+      signal.removeEventListener('abort', listener);
+      log(getEventListeners(signal, 'abort').length);
+    });
+    log(emitter.listeners('once')[0] === listener);
+    emitter.emit('once', 'value');
+    log(emitter.off('on', listener).eventNames().length);`);
+  expect(output).toEqual(['1', '0', 'passed', 'true', 'value true', '0']);
+});
+
+test("a package's own emitter still works for real, even if a process created it", async () => {
+  const output = await outputOf(`
+    let shared;
+    const lazily = () => (shared ??= new EventEmitter().on('use', () => setTimeout(log, 1, 'used')));
+    await simulate(() => void lazily());
+    lazily().emit('use');`);
+  expect(output).toEqual(['passed', 'used']);
 });
 
 test('a late request is not sent by a dispatcher that the test also uses', async () => {
