@@ -24,6 +24,12 @@ export class RecentWrites {
   readonly #kinds = new Map<string, number>();
   readonly #uncommitted = new WeakMap<object, string>();
   #count = 0;
+  #newKindCount = 0;
+
+  /** Number of writes whose kind was not among the recent ones. */
+  get newKindCount(): number {
+    return this.#newKindCount;
+  }
 
   /** @returns the kind of the request's last write, or `undefined` if it changes nothing */
   add(connection: object, request: string): string | undefined {
@@ -33,6 +39,7 @@ export class RecentWrites {
           .map((statement) => this.#kindOf(connection, statement))
           .findLast(Boolean);
     if (kind === undefined) return undefined;
+    if (!this.#kinds.has(kind)) this.#newKindCount += 1;
     this.#kinds.set(kind, ++this.#count);
     for (const [old, number] of this.#kinds)
       if (number <= this.#count - ageMax) this.#kinds.delete(old);

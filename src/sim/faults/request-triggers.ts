@@ -38,6 +38,12 @@ const calmMs = 100;
 /** Time after `load` for connecting and migrating. A reset there keeps a correct service down. */
 const startupUs = 500_000;
 
+/**
+ * Number of new kinds after which a waiting fault takes any write. Its own kind may never return,
+ * as when each URL contains a user's name.
+ */
+const newKindsMax = 10;
+
 export class RequestTriggers {
   readonly #setup: RequestTriggersSetup;
   readonly #writes = new RecentWrites();
@@ -90,9 +96,13 @@ export class RequestTriggers {
     const { when } = step;
     if (when.aim === 'write') {
       const dueUs = kernel.nowUs + when.afterMs * 1_000;
+      let limit: number | undefined;
       return (event) => {
         const kind = this.#kindOf(event);
-        return kernel.nowUs >= dueUs && kind !== undefined && kind === this.#writes.at(when.nth);
+        if (kernel.nowUs < dueUs || kind === undefined) return false;
+        const { newKindCount } = this.#writes;
+        limit ??= newKindCount + newKindsMax;
+        return kind === this.#writes.at(when.nth) || newKindCount >= limit;
       };
     }
     let left = when.nth;

@@ -72,3 +72,22 @@ test.each([
   const { message } = await errorOf(runSim(resets, scenario));
   expect(message.includes('remove "resets"')).toBe(isNamed);
 });
+
+/** Returns an id without digits, which the simulator cannot tell from a table's name. */
+const wordOf = (number) => String(number).replace(/\d/g, (digit) => 'abcdefghij'.charAt(digit));
+
+test.each([
+  ['never repeat', (turn) => `PUT /users/${wordOf(turn)}`],
+  ['are too many to remember', (turn) => `insert into ${wordOf(turn % 50)}`],
+])('resets reach writes that %s', (_name, labelOf) =>
+  runSim({ ...resets, seeds: 3 }, async (sim) => {
+    let count = 0;
+    await sim.node('b').run(async ({ sleep }) => {
+      for (let turn = 0; sim.now < 8_000; turn++) {
+        await sim.request(() => {}, labelOf(turn)).catch(() => count++);
+        await sleep(50);
+      }
+    });
+    expect(count).toBeGreaterThanOrEqual(10);
+  }),
+);
