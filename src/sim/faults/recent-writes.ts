@@ -4,14 +4,17 @@
  */
 
 const harmless = [
-  /^$|^(discard|get|head|options|release|rollback|savepoint|select|show|table)\b/i,
+  /^$|^(discard|get|head|options|savepoint|select|show|table)(?![\w-])/i,
+  /^(release\s+savepoint|rollback\s+to)\s/i,
   /^with\b(?!.*\b(delete|insert|merge|update)\b)/is,
   // Only SQL's SET is harmless. That of a key-value store is a write.
   /^set\s+((constraints|local|names|role|session|time|transaction)\s|[\w.]+(\s*=|\s+to\s))/i,
 ];
 
-const freshTransaction = /^(begin|start transaction|rollback(?!\s+to\b))\b/i;
-const stringOrComment = /'[^']*'|\/\*.*?\*\/|(?<!\S)--.*?$/gms;
+/** SQL that starts or finishes a transaction. A label such as `commit offset` is a write. */
+const transactionBoundary =
+  /^(begin|commit|rollback|start(?=\s+transaction))($|\s+(and|deferrable|deferred|exclusive|immediate|isolation|not|read|transaction|work)\b)/i;
+const stringOrComment = /'[^']*'|\/\*.*?\*\/|(?<![^\s;])--.*?$/gms;
 
 /** A request without a label is described by its function's source, which has no values. */
 const functionSource = /^(async\b|function\b|\(\))/;
@@ -52,8 +55,8 @@ export class RecentWrites {
   }
 
   #kindOf(connection: object, statement: string): string | undefined {
-    const isCommit = /^commit\b/i.test(statement);
-    if (isCommit || freshTransaction.test(statement)) {
+    if (transactionBoundary.test(statement)) {
+      const isCommit = /^commit/i.test(statement);
       const write = this.#uncommitted.get(connection);
       this.#uncommitted.delete(connection);
       // An empty COMMIT has no kind, because read-only transactions would use up the faults.
