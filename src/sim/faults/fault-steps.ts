@@ -2,6 +2,7 @@
 
 import type { Host } from '../world/host.ts';
 import type { Kernel } from '../world/kernel.ts';
+import type { Network } from '../world/network.ts';
 import type { PointEvent, Points } from '../world/point.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';
@@ -11,6 +12,7 @@ interface FaultStepsSetup {
   readonly kernel: Kernel;
   readonly hosts: readonly Host[];
   readonly faults: Faults;
+  readonly network: Network;
   readonly points: Points;
   /** Maps a step to the hosts that currently exist, or returns `null` to skip it. */
   place(step: FaultStep): FaultStep | null;

@@ -2,6 +2,7 @@
 
 import type { Host } from '../world/host.ts';
 import type { Kernel } from '../world/kernel.ts';
+import type { Network } from '../world/network.ts';
 import type { PointEvent, Points } from '../world/point.ts';
 import type { OutsideRequest } from '../world/tcp.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
@@ -27,6 +28,7 @@ export function isRequestStep(step: FaultStep): step is RequestStep {
 interface RequestTriggersSetup {
   readonly kernel: Kernel;
   readonly hosts: readonly Host[];
+  readonly network: Network;
   readonly points: Points;
   /** Maps a step to the hosts that currently exist, or returns `null` to skip it. */
   place(step: FaultStep): FaultStep | null;
@@ -55,7 +57,10 @@ export class RequestTriggers {
     this.#setup = setup;
     setup.points.defersRequests = true;
     setup.points.listen(({ host, point, request }) => {
-      if (point !== 'request made' || request === undefined) return false;
+      if (request === undefined) return false;
+      // One turn can make several requests, and a reset must hit the one that has triggered it.
+      setup.network.lastRequests.set(host.name, request);
+      if (point !== 'request made') return false;
       const text = request.describe();
       if (!this.#isStarting(host))
         this.#kinds.set(request, this.#writes.add(request.connection, text));

@@ -127,10 +127,10 @@ export class RunState {
     this.waits = new Waits(() => world.nowMs, keepsSites);
     this.conditions = new Conditions(world.kernel);
     this.trail = new EventTrail(world.kernel);
-    const { kernel } = world;
+    const { kernel, network } = world;
     const { faults, hosts, points } = this;
     const place = (step: FaultStep): FaultStep | null => placeStep(step, this);
-    this.faultSchedule = new FaultSteps({ kernel, hosts, faults, place, points });
+    this.faultSchedule = new FaultSteps({ kernel, hosts, faults, network, place, points });
     if (this.discovery !== null) {
       // Clock jumps that were generated for different instances can land on the same one. Skip any
       // jump that would put two wall clocks further apart than the protocol assumes.

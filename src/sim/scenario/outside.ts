@@ -39,11 +39,8 @@ export function callOutside<Result>(
     const reset = (): void => {
       respond(() => reject(Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' })));
     };
-    const request = { connection: process, describe: () => label ?? String(act) };
-    const reach = (point: Point): void => {
-      network.lastRequests.set(process.name, { reset });
-      points.reach(point, host, request);
-    };
+    const request = { connection: process, describe: () => label ?? String(act), reset };
+    const reach = (point: Point): void => points.reach(point, host, request);
     const respond = (settle: () => void): void => {
       if (hasResponse) return;
       hasResponse = true;

@@ -51,7 +51,7 @@ export interface NetworkWatcher {
 
 export class Network {
   watcher: NetworkWatcher | null = null;
-  /** Each machine's latest request to an external system. */
+  /** Each machine's latest request that the fault triggers have seen. */
   readonly lastRequests: Map<string, { reset(): void }> = new Map();
   /** Called with each new link. */
   readonly onLink: Set<(link: Link) => void> = new Set();

@@ -20,6 +20,8 @@ export interface OutsideRequest {
   readonly connection: object;
   /** Returns the SQL, request line or label. It parses a stream, so call it once, and in order. */
   describe(): string;
+  /** Breaks the request's connection. */
+  reset(): void;
 }
 
 interface Listener {
@@ -80,11 +82,12 @@ export class Tcp implements NetworkWatcher {
       const listener = this.#listenerAt(`${name}:${port}`);
       const describe = listener?.createDescriber?.() ?? createHttpDescriber(name);
       end.onRequest = (bytes) => {
-        const request = { connection: end, describe: () => describe(bytes) };
-        return (point) => {
-          network.lastRequests.set(from, end);
-          onPoint(point, from, request);
+        const request = {
+          connection: end,
+          describe: () => describe(bytes),
+          reset: () => end.reset(),
         };
+        return (point) => onPoint(point, from, request);
       };
     }
     end.deliver = (segment) => segment === 'open' && this.#accept(end, `${name}:${port}`);

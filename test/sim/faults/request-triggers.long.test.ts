@@ -91,3 +91,21 @@ test.each([
     expect(count).toBeGreaterThanOrEqual(10);
   }),
 );
+
+test('a reset breaks the request that the report names, among concurrent ones', async () => {
+  const scenario = repeating(({ request }) =>
+    Promise.all([
+      request(() => {}, 'insert into a').catch(() => {}),
+      request(() => {}, 'select 2'),
+    ]),
+  );
+  const named = [];
+  for (let seed = 1; seed <= 20; seed++) {
+    const { faults = [] } = await errorOf(
+      runSim({ ...resets, seeds: [seed], shrink: true }, scenario),
+    );
+    named.push(...faults);
+  }
+  expect(named).not.toEqual([]);
+  expect(named.filter((fault) => fault.includes('insert into a'))).toEqual([]);
+});
