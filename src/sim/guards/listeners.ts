@@ -6,8 +6,8 @@
 
 import { EventEmitter } from 'node:events';
 import { resumeIn } from './late-code.ts';
-import { type Callable, guardWith, isCallable, type Patch, patch } from './patch.ts';
-import { currentRun, type Run } from './run-context.ts';
+import { type Callable, guardWith, isCallable, originals, type Patch, patch } from './patch.ts';
+import { currentRun, isLate, type Run } from './run-context.ts';
 
 /**
  * Emitters that a process has created. Their listeners are left alone, because a package may create
@@ -15,8 +15,14 @@ import { currentRun, type Run } from './run-context.ts';
  */
 const ownEmitters = new WeakSet<object>();
 
-/** For each event target, the function that stands in for each listener. */
-const standIns = new WeakMap<object, WeakMap<object, Callable>>();
+/** `rawListeners()` returns these wrappers, so a process may add one again. */
+const boundListeners = new WeakSet<Callable>();
+
+/** The function that stands in for a listener, with the last run that added that listener. */
+type StandIn = Callable & { run: Run };
+
+/** For each event target, the stand-in for each listener. */
+const standIns = new WeakMap<object, WeakMap<object, StandIn>>();
 
 export function patchListeners(): Patch[] {
   const init = guardWith(Reflect.get(EventEmitter, 'init'), {
@@ -44,7 +50,9 @@ function processRun(): Run | undefined {
 }
 
 function callIn(run: Run, call: () => unknown): unknown {
-  return currentRun() === undefined ? resumeIn(run, call) : call();
+  // A scenario may use the test's connections after its run, but a process's listener may not.
+  const isOutside = currentRun() === undefined || (isLate() && run.simulation?.hasEnded);
+  return isOutside ? resumeIn(run, call) : call();
 }
 
 /** Does not use `guardWith`, because `process.on` is the same function with a different guard. */
@@ -53,7 +61,7 @@ function guardOn(original: Callable): Callable {
     apply: (target, emitter, args) => {
       const [event, listener] = args;
       const run = ownEmitters.has(emitter) ? undefined : processRun();
-      const isBound = run !== undefined && isCallable(listener);
+      const isBound = run !== undefined && isCallable(listener) && !boundListeners.has(listener);
       return Reflect.apply(target, emitter, isBound ? [event, bindListener(run, listener)] : args);
     },
   });
@@ -72,6 +80,7 @@ function bindListener(run: Run, listener: Callable): Callable {
     }
   }
   bound.listener = added;
+  boundListeners.add(bound);
   return bound;
 }
 
@@ -82,6 +91,7 @@ function guardAdd(original: Callable): Callable {
       const [type, listener, ...options] = args;
       if (run === undefined || Object(listener) !== listener || Object(target) !== target)
         return Reflect.apply(add, target, args);
+      keepRemoveGuard(target);
       return Reflect.apply(add, target, [type, standInFor(run, target, listener), ...options]);
     },
   });
@@ -89,14 +99,24 @@ function guardAdd(original: Callable): Callable {
 
 /** Returns the same function for a repeated call, so that the target ignores the duplicate. */
 function standInFor(run: Run, target: object, listener: object): Callable {
-  const known = standIns.get(target) ?? new WeakMap<object, Callable>();
+  const known = standIns.get(target) ?? new WeakMap<object, StandIn>();
   const call = (event: unknown): unknown =>
     isCallable(listener)
       ? Reflect.apply(listener, target, [event])
       : Object(listener).handleEvent?.(event);
-  const standIn = known.get(listener) ?? ((event: unknown) => callIn(run, () => call(event)));
+  const standIn: StandIn = Object.assign(
+    known.get(listener) ?? ((event: unknown) => callIn(standIn.run, () => call(event))),
+    { run },
+  );
   standIns.set(target, known.set(listener, standIn));
   return standIn;
+}
+
+/** Only the guard can find a stand-in, and the test may remove the listener after the run. */
+function keepRemoveGuard(target: object): void {
+  const value: Callable = Reflect.get(target, 'removeEventListener');
+  const descriptor = { value, writable: true, configurable: true };
+  if (originals.has(value)) Reflect.defineProperty(target, 'removeEventListener', descriptor);
 }
 
 function guardRemove(original: Callable): Callable {

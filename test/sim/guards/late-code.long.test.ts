@@ -134,6 +134,57 @@ test("a process's listeners can be listed and removed as in Node", async () => {
   expect(output).toEqual(['1', '0', 'passed', 'true', 'value true', '0']);
 });
 
+test('a listener from rawListeners() can be added again and still removes itself', async () => {
+  const output = await outputOf(`
+    const emitter = new EventEmitter();
+    await simulate(() => {
+      const [raw] = emitter.once('event', () => {}).rawListeners('event');
+      emitter.removeAllListeners('event').on('event', raw).emit('event');
+    });
+    log(emitter.listenerCount('event'));`);
+  expect(output).toEqual(['passed', '0']);
+});
+
+test("the test can remove a process's signal listener after the run", async () => {
+  const output = await listenerOutput(
+    "signal.addEventListener('abort', listener)",
+    `await simulate(program);
+    signal.removeEventListener('abort', listener);
+    fire();`,
+  );
+  expect(output).toEqual(['passed']);
+});
+
+test('a signal listener belongs to the last run that added it', async () => {
+  const output = await listenerOutput(
+    "signal.addEventListener('abort', listener)",
+    `await simulate(program);
+    await runSim({}, async (sim) => {
+      await sim.node('a').run(program);
+      await sim.real(fire);
+      await sim.sleep(10);
+    });`,
+  );
+  expect(output).toEqual(['passed', 'called', 'timer', 'timer after a promise']);
+});
+
+test("a listener that a late scenario triggers cannot write to the test's connection", async () => {
+  const output = await outputOf(`
+    const server = net.createServer((it) => it.on('data', (data) => log(String(data))));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const socket = net.connect(server.address().port, '127.0.0.1');
+    await once(socket, 'connect');
+    const emitter = new EventEmitter();
+    await simulate(
+      () => void emitter.on('stop', () => socket.end('query')),
+      () => void gate.then(() => emitter.emit('stop')),
+    );
+    open();
+    await once(socket, 'close');
+    server.close();`);
+  expect(output).toEqual([expect.stringContaining('connection was closed'), 'passed']);
+});
+
 test("a package's own emitter still works for real, even if a process created it", async () => {
   const output = await outputOf(`
     let shared;
