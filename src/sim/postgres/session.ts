@@ -87,8 +87,6 @@ export class Session {
   }
 
   takeOutput(): Buffer {
-    // A client must not see the result of a write that has not committed.
-    if (this.isHeld && !this.isClosed) return Buffer.alloc(0);
     return Buffer.concat(this.#output.splice(0));
   }
 
@@ -153,7 +151,9 @@ export class Session {
   #finish(): void {
     this.#running = undefined;
     this.isBlocked = false;
-    this.#output.push(Buffer.concat(this.#partial.splice(0)));
+    // A client must not see the result of a write before its commit, which can wait for a lock.
+    const awaitsSync = this.isHeld || this.queue[0] === sync;
+    if (this.isClosed || !awaitsSync) this.#output.push(Buffer.concat(this.#partial.splice(0)));
     this.#onFinished();
   }
 }

@@ -114,6 +114,34 @@ test('a single statement that fails reports its error', () =>
     expect(await a.run(divide)).toMatchObject({ code: '22012' });
   }));
 
+test('a single statement returns no row while its commit waits for a lock', () =>
+  simulate(async (sim, a, b) => {
+    await sim.real(() => db.query('alter table account add unique (id) initially deferred'));
+    await a.run(() => execute('begin', 'insert into account values (3, 1)'));
+    const inserting = b.run(async () => {
+      const client = new pg.Client(server.url);
+      await client.connect();
+      const query = new pg.Query('insert into account values ($1, 2) returning id', [3]);
+      await new Promise((resolve) => client.query(query).on('row', resolve));
+    });
+    expect(await Promise.race([inserting, sim.sleep(1_000).then(() => 'waits')])).toBe('waits');
+    a.crash();
+    await inserting;
+    expect(await sim.real(total)).toBe(2);
+  }));
+
+test('a pipelined statement responds without waiting for the later ones', () =>
+  simulate(async (sim, a) => {
+    await a.run(async () => {
+      const client = new pg.Client({ connectionString: server.url, pipeline: true });
+      await client.connect();
+      const updates = Array.from({ length: 50 }, () => client.query(add('$1'), [1]));
+      const times = await Promise.all(updates.map((update) => update.then(() => sim.now)));
+      expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(25);
+    });
+    expect(await sim.real(total)).toBe(50);
+  }));
+
 test('a report shows parameters and a race, and blocked statements never commit', async () => {
   const run = simulate(async (sim, a, b, c) => {
     await a.run(() => execute('begin', { text: add('$1', '$2'), values: [100, 1] }));
