@@ -139,8 +139,10 @@ export class PostgresRelay {
     const busy = sessions.filter(({ isBusy }) => isBusy);
     if (busy.length === 0) return false;
     const idle = sessions.filter(({ isBusy, isClosed }) => !isBusy && !isClosed);
+    // A deferrable transaction waits for serializable writers without requesting a lock.
     const rows = await this.#query<{ pid: number; blockers: number[] }>(
-      `select pid, pg_blocking_pids(pid) as blockers from ${tableOf(busy)}`,
+      `select pid, pg_blocking_pids(pid) || pg_safe_snapshot_blocking_pids(pid) as blockers
+       from ${tableOf(busy)}`,
     );
     if (rows.filter(({ blockers }) => blockers.length > 0).length > 1)
       this.#runState.hasDatabaseRace = true;

@@ -142,6 +142,20 @@ test('a pipelined statement responds without waiting for the later ones', () =>
     expect(await sim.real(total)).toBe(50);
   }));
 
+test('a deferrable transaction waits for a serializable statement in virtual time', () =>
+  simulate(async (sim, a, b) => {
+    const writing = a.run(async () => {
+      const options = '-c default_transaction_isolation=serializable';
+      const client = new pg.Client({ connectionString: server.url, options, pipeline: true });
+      await client.connect();
+      await Promise.all(Array.from({ length: 30 }, () => client.query(add('$1'), [1])));
+    });
+    await sim.sleep(10);
+    await b.run(() => execute('begin isolation level serializable read only deferrable; select 1'));
+    await writing;
+    expect(await sim.real(total)).toBe(30);
+  }));
+
 test('a report shows parameters and a race, and blocked statements never commit', async () => {
   const run = simulate(async (sim, a, b, c) => {
     await a.run(() => execute('begin', { text: add('$1', '$2'), values: [100, 1] }));
