@@ -15,7 +15,7 @@ const completionTypes = '123TnCIs';
 const interruption = /\0C(25P0[34]|55P03|57014|57P0\d)\0/;
 
 /** A SELECT is assumed to only read, unless it starts with a call, as in `select transfer($1)`. */
-const read = /^\s*select\b(?!\s+(\*\s+from\s+)?[\w."]+\()/i;
+const read = /^\s*select\b(?!\s+(\*\s+from\s+)?[\w."]+\s*\()/i;
 
 const flush = Buffer.from('H\0\0\0\x04');
 const sync: Batch = { types: 'S', bytes: Buffer.from('S\0\0\0\x04'), statements: [] };

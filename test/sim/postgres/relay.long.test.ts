@@ -84,6 +84,7 @@ const open = `insert into account select $1::int, 1
 test.each([
   ['an insert', open],
   ['a function call', 'select open($1)'],
+  ['a function call with a space', 'select open ($1)'],
 ])('single statements overlap: %s', (_name, sql) =>
   simulate(async (sim) => {
     const create = `create or replace function open(int) returns void language sql as '${open}'`;
