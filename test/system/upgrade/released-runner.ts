@@ -1,0 +1,123 @@
+/** Runs tests in a directory that contains an unpacked release. */
+
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import ts from 'typescript';
+import { projectRoot } from '../../support/project-root.ts';
+import { run, runnerFile } from '../../support/released.ts';
+import type { Difference } from './differences.ts';
+import { linkPackages } from './programs.ts';
+import { judge, type Result } from './verdict.ts';
+
+const runMsMax = 1_200_000;
+
+/** The vitest configuration, with the release's own cleanup between tests. */
+const configFor = (released: string): string => `export default {
+  test: {
+    include: ['{bench,examples,test}/**/*.test.ts'],
+    maxWorkers: 3,
+    reporters: [${JSON.stringify(join(import.meta.dirname, 'results-reporter.js'))}],
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+    restoreMocks: ${released.includes('restoreMocks: true')},
+    unstubEnvs: ${released.includes('unstubEnvs: true')},
+    // Node loads the package, as it does in node_modules.
+    server: { deps: { external: [/dist.package/] } },
+  },
+};`;
+
+/**
+ * Some released tests have a race, or need an idle machine, and they cannot be fixed. So a test
+ * that fails unexpectedly runs once more, alone.
+ */
+export async function confirm(
+  folder: string,
+  results: readonly Result[],
+  accepted: readonly Difference[],
+): Promise<Result[]> {
+  const { differing } = judge(results, accepted);
+  const doubtful = results.filter((result) => {
+    return result.errors.length > 0 && result.name !== '' && !differing.includes(result);
+  });
+  for (const { file, name } of doubtful) console.log(`Failed, retrying: ${file}: ${name}`);
+  const again = await runAgain(folder, doubtful, '--maxWorkers=1', '--maxConcurrency=1');
+  return [...results.filter((result) => !doubtful.includes(result)), ...again];
+}
+
+export async function runAgain(
+  folder: string,
+  tests: readonly Result[],
+  ...options: string[]
+): Promise<Result[]> {
+  const names = tests.map(({ name }) => `${name.replace(/[^\w ]/g, '[^]')}$`);
+  const files = [...new Set(tests.map(({ file }) => file))];
+  const results = await runTests(folder, files, '-t', names.join('|'), ...options);
+  const missing = tests.filter((test) => {
+    return !results.some(({ file, name }) => file === test.file && name === test.name);
+  });
+  return [...results, ...missing.map((test) => ({ ...test, errors: ['It did not run again.'] }))];
+}
+
+export async function runTests(
+  folder: string,
+  files: readonly string[],
+  ...options: string[]
+): Promise<Result[]> {
+  if (files.length === 0) return [];
+  const report = join(folder, 'results.json');
+  rmSync(report, { force: true });
+  const args = [runnerFile, 'run', ...files, ...options];
+  await run(process.execPath, args, folder, runMsMax).catch((error) => {
+    if (!existsSync(report)) throw error;
+  });
+  const results: Result[] = JSON.parse(readFileSync(report, 'utf8'));
+  const idle = files.filter((path) => !results.some(({ file }) => file === path));
+  return [...results, ...idle.map((file) => ({ file, name: '', errors: ['No test ran.'] }))];
+}
+
+/** Makes an unpacked release's tests use the current bundle and dependencies. */
+export function useCurrentBuild(folder: string): void {
+  const { exports, version } = JSON.parse(read(projectRoot(), 'package.json'));
+  const released = JSON.parse(read(folder, 'package.json'));
+  write(folder, 'package.json', JSON.stringify({ ...released, exports, version }));
+  // Tests compare the version with that of a running peer, the lock file, and these pages.
+  const lockFile = JSON.parse(read(folder, 'package-lock.json'));
+  write(folder, 'package-lock.json', JSON.stringify({ ...lockFile, version }));
+  for (const page of ['README.md', 'docs/deploy.md', 'docs/frameworks.md', 'docs/install.md']) {
+    if (!existsSync(join(folder, page))) continue;
+    write(folder, page, read(folder, page).replaceAll(`${released.version}.tgz`, `${version}.tgz`));
+  }
+  const tsconfig = JSON.parse(read(folder, 'tsconfig.json'));
+  tsconfig.compilerOptions.paths = {};
+  write(folder, 'tsconfig.json', JSON.stringify(tsconfig));
+  write(folder, 'vitest.config.ts', configFor(read(folder, 'vitest.config.ts')));
+  linkPackages(folder, folder);
+  // A test copies and edits this directory. Through a link, it would edit today's build.
+  cpSync(join(projectRoot(), 'dist/package'), join(folder, 'dist/package'), { recursive: true });
+}
+
+export function compile(folder: string, paths: readonly string[]): void {
+  const compilerOptions = {
+    module: ts.ModuleKind.ESNext,
+    rewriteRelativeImportExtensions: true,
+    target: ts.ScriptTarget.ES2023,
+  };
+  for (const path of paths) {
+    if (path.endsWith('.test.ts')) continue;
+    const { outputText } = ts.transpileModule(read(folder, path), { compilerOptions });
+    write(folder, compiled(path), outputText);
+  }
+}
+
+export function compiled(path: string): string {
+  return join('dist', path.replace(/\.ts$/, '.js'));
+}
+
+export function read(folder: string, path: string): string {
+  return readFileSync(join(folder, path), 'utf8');
+}
+
+export function write(folder: string, path: string, text: string): void {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+}
