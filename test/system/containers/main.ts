@@ -9,7 +9,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../../support/project-root.ts';
-import { printAndExit, readFlags, select } from '../../support/run-cases.ts';
+import { readFlags, refuse, select } from '../../support/run-cases.ts';
 import { cases } from './cases.ts';
 import { Cgroups } from './cgroups.ts';
 
@@ -32,7 +32,7 @@ select(
   readFlags(),
 );
 const obstacle = findObstacle();
-if (obstacle !== null) printAndExit([`skipped: the container tests need ${obstacle}`]);
+if (obstacle !== null) refuse(`No case ran. The container tests need ${obstacle}`);
 
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort(signal));
