@@ -5,7 +5,7 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config';
 /** The suffix of a test file determines its tier. The first matching pattern wins. */
 const projects = Object.entries({
   slow: /\.slow\.test/, // npm run test:slow
-  'long-portable': /\.portable\.long\.test/, // npm run test:long, and also on Windows and macOS
+  'long-portable': /\.portable\.long\.test/, // npm run check, and npm run test:long
   long: /\.long\.test/, // npm run test:long
   tidy: /^test\/tidy\//, // npm run check
   quick: /./, // npm test

@@ -1,4 +1,4 @@
-# Runs the README's test command, and on Linux also the lint, type and documentation checks.
+# Runs the README's test command, and on Linux also the long tests and the static checks.
 # The full checks are in .ci/run, which needs root on Debian.
 name: Test
 
@@ -17,18 +17,22 @@ jobs:
       matrix:
         os: [ubuntu-latest, windows-latest, macos-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 15
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0 # some long tests build earlier releases
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: npm test
-        if: runner.os != 'Linux'
-      - run: npm run check # includes npm test
-        if: runner.os == 'Linux'
-      - run: npx vitest run --project "long-portable*"
+      - if: runner.os != 'Linux'
+        run: npm test
+      - if: runner.os != 'Linux'
+        run: npx vitest run --project "long-portable*"
+      - if: runner.os == 'Linux'
+        run: npm run check # includes npm test
+      - if: runner.os == 'Linux'
+        run: npm run test:long

@@ -52,7 +52,8 @@ describe('package.json', () => {
   }
 
   test('ships all files that its documents link to', () => {
-    const pages = ['README.md', 'CHANGELOG.md', 'SECURITY.md', ...filesIn('docs', '.md')];
+    const named: string[] = files.filter((path: string) => /^[^*]+\.md$/.test(path));
+    const pages = ['README.md', ...named, ...filesIn('docs', '.md')];
     const documents = pages.filter(isShipped);
     const links = documents.flatMap((path) => {
       return [...textOf(path).matchAll(/\]\((?!\w+:|#)([^)#]+)/g)].map(([, link = '']) => {
