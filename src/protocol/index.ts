@@ -13,7 +13,7 @@ export type { ChangesSnapshot } from './change/changes.ts';
 export type { Obstacle } from './change/desired-configurations.ts';
 export type { FixedIdsSnapshot, SavedStateSnapshot, WishView } from './change/fixed-ids.ts';
 export type { ProposalSnapshot } from './change/proposer.ts';
-export type { StartSnapshot, StartWait } from './change/start.ts';
+export type { StartSnapshot, StartWait } from './change/startup-rules.ts';
 export type { BatchesSnapshot } from './coordinator/batches.ts';
 export type { ClaimData, ClaimState } from './coordinator/claim.ts';
 export type { ClaimView, CoordinatorSnapshot } from './coordinator/coordinator.ts';

@@ -5,6 +5,7 @@
  */
 
 export type { Lock } from '../peer/api/lock.ts';
+export { knownOptions, numberOf, refuse } from './argument-checks.ts';
 export { requireFastCheck } from './commands/fast-check-version.ts';
 export {
   type LockCommand,
@@ -17,9 +18,8 @@ export type { DrawOptions, StrategyName } from './deprecated/draw-plan.ts';
 export { drawPlan } from './deprecated/draw-plan.ts';
 export { parsePlan } from './deprecated/parse-plan.ts';
 export type { Plan } from './deprecated/plan.ts';
-export { knownOptions, numberOf, refuse } from './refusals.ts';
 export { resolveSim } from './run/resolve-sim.ts';
-export type { Scenario } from './run/run-once.ts';
+export type { Scenario } from './run/run-seed.ts';
 export { runSeeds } from './run/run-sim.ts';
 export type { SimOptions } from './run/sim-options.ts';
 export { parseToken } from './run/sim-token.ts';

@@ -30,7 +30,7 @@ export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './fault
 export { RealWorldError } from './guards/real-world-error.ts';
 export * from './history/index.ts';
 export type { SimPostgresClient } from './postgres/relay.ts';
-export type { Scenario } from './run/run-once.ts';
+export type { Scenario } from './run/run-seed.ts';
 export { runSim, type SimReport } from './run/run-sim.ts';
 export * from './run/sim-errors.ts';
 export type * from './run/sim-options.ts';

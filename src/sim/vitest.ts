@@ -7,7 +7,7 @@
 import { env } from 'node:process';
 import { expect, type TestContext, test } from 'vitest';
 import { resolveSim } from './run/resolve-sim.ts';
-import type { Scenario } from './run/run-once.ts';
+import type { Scenario } from './run/run-seed.ts';
 import { runSeeds } from './run/run-sim.ts';
 import type { SimOptions } from './run/sim-options.ts';
 import { parseToken } from './run/sim-token.ts';

@@ -95,7 +95,9 @@ describe('src', () => {
   ])('a directory in %s imports only the directories before it: %s', (root, folders) => {
     // Top-level files rank last. Type imports count, too.
     const order = [...folders.split(' ').map((folder) => `${root}/${folder}`), root];
-    const rankOf = (path: string): number => order.indexOf(posix.dirname(path));
+    // `Calls` owns the permit queues, which hold its calls, so those directories are one layer.
+    const layerOf = (path: string): string => posix.dirname(path).replace(/\/semaphores$/, '');
+    const rankOf = (path: string): number => order.indexOf(layerOf(path));
     const sources = sourcesIn(root);
     expect(sources.map(({ path }) => path).filter((path) => rankOf(path) < 0)).toEqual(none);
     expect(importsUpwards(sources, rankOf)).toEqual(none);

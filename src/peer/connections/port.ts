@@ -5,7 +5,7 @@
  */
 
 import { isError } from '../api/words.ts';
-import { isRecord } from '../options/checks.ts';
+import { isRecord } from '../codec/shapes.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection, Listener, OnRefused, Transport } from '../runtime/transport.ts';
 import { Waiters } from '../runtime/wait.ts';

@@ -16,9 +16,8 @@ import type { Persist, Save } from '../../protocol/model/output.ts';
 import { ConfigError } from '../api/errors.ts';
 import { isError, messageOf } from '../api/words.ts';
 import { decode, encode } from '../codec/codec.ts';
-import { isRecord } from '../options/checks.ts';
+import { isCount, isRecord } from '../codec/shapes.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
-import { isCount } from '../options/shapes.ts';
 import type { Runtime, Storage } from '../runtime/runtime.ts';
 
 /** Version of the file format. A file with a different version is rejected. */

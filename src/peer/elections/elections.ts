@@ -17,7 +17,7 @@ import type { CampaignContext } from './campaign.ts';
 import { DuplicateCampaigns } from './duplicate-campaigns.ts';
 import { EarlyReturns } from './early-returns.ts';
 import { MeshElection } from './mesh-election.ts';
-import { StandingSingleton, type Worker } from './standing-singleton.ts';
+import { StandingSingleton, type Worker } from './singleton-worker.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */
 interface Observed {

@@ -9,7 +9,7 @@ import { describeMs, describeNames, messageOf } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { Reminder } from '../events/reminder.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
-import { createController } from '../runtime/listen.ts';
+import { createController } from '../runtime/abort-signals.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import { Waiters } from '../runtime/wait.ts';
 

@@ -17,8 +17,8 @@ import {
 import { type Precedence, precedences } from '../../protocol/model/precedence.ts';
 import type { VersionRange } from '../../protocol/wire/version.ts';
 import { decode, encode } from '../codec/codec.ts';
+import { isCount } from '../codec/shapes.ts';
 import type { MeshFingerprint } from '../options/resolve-mesh.ts';
-import { isCount } from '../options/shapes.ts';
 import { nonceBytes, proofBytes, secretsMax } from './authentication.ts';
 
 /** The sender's identity, and a fresh challenge. */

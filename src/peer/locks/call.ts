@@ -2,7 +2,7 @@
 
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
-import { listen } from '../runtime/listen.ts';
+import { listen } from '../runtime/abort-signals.ts';
 import type { HeldLock } from './held-lock.ts';
 import type { ClaimRequest } from './lock-request.ts';
 

@@ -36,7 +36,7 @@ import {
   whyNotStolen,
 } from './lock-request.ts';
 import { watchNested } from './nested-calls.ts';
-import { PermitPools } from './permit-pools.ts';
+import { PermitPools } from './semaphores/permit-pools.ts';
 import { covers } from './shared-claims.ts';
 
 /** Returns the current state of the mesh, for error messages. */

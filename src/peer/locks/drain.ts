@@ -3,8 +3,8 @@
 import type { Table } from '../../protocol/collections/table.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import { describeNames } from '../api/words.ts';
+import { createController } from '../runtime/abort-signals.ts';
 import { after } from '../runtime/alarm.ts';
-import { createController } from '../runtime/listen.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
 import { wait } from '../runtime/wait.ts';
 import type { Call } from './call.ts';

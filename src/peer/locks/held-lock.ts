@@ -14,8 +14,8 @@ import type { LockLostError, LostReason, PeerClosedError } from '../api/errors.t
 import type { Lock, LockMode } from '../api/lock.ts';
 import { describeNames } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
+import { createController } from '../runtime/abort-signals.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
-import { createController } from '../runtime/listen.ts';
 import { type HeldByCaller, runHoldingNothing } from '../runtime/reentrancy.ts';
 import type { CallSite } from './call-site.ts';
 import { lostError } from './failures.ts';

@@ -7,10 +7,10 @@ import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Mode, Patience, Resource } from '../../protocol/model/message.ts';
 import { namesMax } from '../../protocol/model/resources.ts';
 import { describeNames, describeValue } from '../api/words.ts';
+import { isRecord } from '../codec/shapes.ts';
 import {
   flagOf,
   isMs,
-  isRecord,
   msOf,
   nameOf,
   optionsOf,

@@ -6,8 +6,8 @@
 
 import type { PeerContext } from '../driver/peer-context.ts';
 import { nestedWarning } from '../events/warnings.ts';
+import { listen } from '../runtime/abort-signals.ts';
 import { after } from '../runtime/alarm.ts';
-import { listen } from '../runtime/listen.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
 import type { Call } from './call.ts';
 import { captureCallSite, describeCallSite } from './call-site.ts';

@@ -8,14 +8,10 @@
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import { ConfigError } from '../api/errors.ts';
 import { describeValue, truncate } from '../api/words.ts';
+import { isRecord } from '../codec/shapes.ts';
 
 /** Options with unchecked values. */
 export type RawOptions = Readonly<Record<string, unknown>>;
-
-/** Returns whether `value` is a non-null object other than an array. */
-export function isRecord(value: unknown): value is RawOptions {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 // Call arguments
 

@@ -6,7 +6,8 @@ import { isIPv4, isIPv6 } from 'node:net';
 import { ConfigError } from '../api/errors.ts';
 import type { ListenAddress, ListenServer, TlsOptions } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
-import { isRecord, numberOf, optionGroupOf, type RawOptions, refuseOption } from './checks.ts';
+import { isRecord } from '../codec/shapes.ts';
+import { numberOf, optionGroupOf, type RawOptions, refuseOption } from './checks.ts';
 import { isPlaceholder } from './placeholder.ts';
 
 /** An HTTP server that the application creates, starts and closes. */

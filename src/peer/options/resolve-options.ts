@@ -13,10 +13,10 @@ import type { PeerOptions, TlsOptions } from '../api/options.ts';
 import type { TraceListener } from '../api/trace-record.ts';
 import type { QueryScope } from '../api/web-locks.ts';
 import { describeValue } from '../api/words.ts';
+import { isRecord } from '../codec/shapes.ts';
 import {
   booleanOf,
   idWanted,
-  isRecord,
   numberOf,
   optionGroupOf,
   type RawOptions,

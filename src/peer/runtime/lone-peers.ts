@@ -8,7 +8,7 @@
  */
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
-import { isRecord } from '../options/checks.ts';
+import { isRecord } from '../codec/shapes.ts';
 import { isClusterWorker } from '../options/cluster-worker.ts';
 import type { LonePeers } from './runtime.ts';
 

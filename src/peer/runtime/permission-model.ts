@@ -1,6 +1,6 @@
 /** Explains a denial by Node's permission model, which changing file permissions cannot fix. */
 
-import { isRecord } from '../options/checks.ts';
+import { isRecord } from '../codec/shapes.ts';
 
 /**
  * Returns the cause and its fix, without a final period, or `undefined` for any other error.

@@ -2,7 +2,7 @@
  * Waits for an event, an abort signal or a timeout, and always cleans up its listeners and timer.
  */
 
-import { listen } from './listen.ts';
+import { listen } from './abort-signals.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Options for a wait that rejects with the abort reason if `signal` is aborted. */

@@ -9,7 +9,7 @@ import { gunzipSync } from 'node:zlib';
 import type { HostedPod } from '../../protocol/discovery/own-pod.ts';
 import { printable } from '../api/printable.ts';
 import { messageOf } from '../api/words.ts';
-import { isRecord } from '../options/checks.ts';
+import { isRecord } from '../codec/shapes.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';
 import { unmocked } from '../sockets/unmocked.ts';

@@ -2,11 +2,10 @@
 
 import type { HostedPod } from '../../protocol/discovery/own-pod.ts';
 import type { ContainerState } from '../../protocol/discovery/pods.ts';
-import { isRecord } from '../options/checks.ts';
-import { addressOf } from '../options/ip-addresses.ts';
 import {
   isAmount,
   isFlag,
+  isRecord,
   isText,
   listOf,
   objectOf,
@@ -14,7 +13,8 @@ import {
   orAbsent,
   orNull,
   type Shape,
-} from '../options/shapes.ts';
+} from '../codec/shapes.ts';
+import { addressOf } from '../options/ip-addresses.ts';
 import { timeOfIso } from '../runtime/iso-time.ts';
 
 const isIp = (value: unknown): value is string => isText(value) && addressOf(value, 1) !== null;

@@ -2,7 +2,7 @@
 
 import type { Obstacle } from '../../protocol/change/desired-configurations.ts';
 import type { WishView } from '../../protocol/change/fixed-ids.ts';
-import type { StartWait } from '../../protocol/change/start.ts';
+import type { StartWait } from '../../protocol/change/startup-rules.ts';
 import {
   isBootstrapped,
   isSameOptions,

@@ -1,6 +1,6 @@
 /**
  * Adds the rules for fixed `voters` to configuration changes (protocol section 16). Connects the
- * desired configurations, startup (start.ts) and the state file to the Paxos agreement.
+ * desired configurations, startup (startup-rules.ts) and the state file to the Paxos agreement.
  */
 
 import type { NodeContext } from '../coordinator/node-context.ts';
@@ -20,7 +20,7 @@ import type { PeerId } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 import type { Agreement, BallotRules, Reports } from './agreement.ts';
 import { DesiredConfigurations, type Obstacle } from './desired-configurations.ts';
-import { Start, type StartSnapshot, type StartWait } from './start.ts';
+import { Start, type StartSnapshot, type StartWait } from './startup-rules.ts';
 
 export interface FixedIdsParts extends NodeParts {
   readonly roles: VoterRoles;

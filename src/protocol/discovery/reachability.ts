@@ -6,7 +6,6 @@
 
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import type { Voter } from './choice.ts';
 import { type Contact, type Contacts, isHeard } from './contacts.ts';
 import { Lockouts } from './lockouts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
@@ -18,6 +17,7 @@ import {
   type Wait,
 } from './report.ts';
 import type { Role } from './role.ts';
+import type { Voter } from './voter-selection.ts';
 
 /** What a peer knows about its mesh and its links. */
 export interface LinkView {

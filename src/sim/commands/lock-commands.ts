@@ -3,7 +3,7 @@
 import type { Arbitrary } from 'fast-check';
 import * as fc from 'fast-check';
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
-import { knownOptions, numberOf, refuse } from '../refusals.ts';
+import { knownOptions, numberOf, refuse } from '../argument-checks.ts';
 import type { Sim } from '../scenario/sim.ts';
 import { requireFastCheck } from './fast-check-version.ts';
 import { type LockCommand, type LockSubject, Player, peerSubject } from './lock-player.ts';

@@ -1,5 +1,6 @@
 /** Exports histories for two other linearizability checkers: Jepsen's Knossos, and Porcupine. */
 
+import { knownOptions, wordOf } from '../argument-checks.ts';
 import { HistoryError } from '../history/history-error.ts';
 import { numberOf } from '../history/maps.ts';
 import { requireOperations } from '../history/ndjson.ts';
@@ -11,7 +12,6 @@ import {
   namesOf,
   returnOf,
 } from '../history/operation.ts';
-import { knownOptions, wordOf } from '../refusals.ts';
 
 /**
  * The Jepsen model to use when exporting a history. In the descriptions below, `k` is a number that

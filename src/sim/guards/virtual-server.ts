@@ -2,7 +2,7 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { Server, Socket } from 'node:net';
-import { listen } from '../../peer/runtime/listen.ts';
+import { listen } from '../../peer/runtime/abort-signals.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { Address, Tcp } from '../world/tcp.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';

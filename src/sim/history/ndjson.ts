@@ -1,7 +1,7 @@
 /** Parses, validates and formats histories as newline-delimited JSON, one operation per line. */
 
 import { printableJson } from '../../peer/api/printable.ts';
-import { isRecord } from '../../peer/options/checks.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
 import { type JsonLine, linesOf, parseLine, showValue } from '../json-lines.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';

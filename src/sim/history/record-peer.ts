@@ -22,14 +22,14 @@ import type {
   QueryOptions,
 } from '../../peer/api/web-locks.ts';
 import { isError } from '../../peer/api/words.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
 import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
 import { peerEvents } from '../../peer/events/emitter.ts';
 import { unawaited } from '../../peer/events/unawaited.ts';
-import { permitCallOf } from '../../peer/locks/semaphore.ts';
-import { isRecord } from '../../peer/options/checks.ts';
+import { permitCallOf } from '../../peer/locks/semaphores/semaphore.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
-import { knownOptions } from '../refusals.ts';
+import { knownOptions } from '../argument-checks.ts';
 import { type HoldFields, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 

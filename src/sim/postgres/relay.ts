@@ -5,7 +5,7 @@
 
 import { messageOf } from '../../peer/api/words.ts';
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
-import { refuse } from '../refusals.ts';
+import { refuse } from '../argument-checks.ts';
 import type { RunState } from '../run/run-state.ts';
 import { callReal } from '../scenario/outside.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';

@@ -2,7 +2,8 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import { describeValue, messageOf } from '../../peer/api/words.ts';
-import { isRecord, optionGroupOf } from '../../peer/options/checks.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
+import { optionGroupOf } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';
 import { optionNames, resolveOptions } from '../../peer/options/resolve-options.ts';
 import { watchExitCode } from '../guards/process-guards.ts';

@@ -2,7 +2,7 @@
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Connection } from '../../peer/runtime/transport.ts';
-import { functionOf, refuse } from '../refusals.ts';
+import { functionOf, refuse } from '../argument-checks.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 

@@ -1,6 +1,6 @@
 /** Implements `node.clock`, which lets a scenario read and change a node's clocks. */
 
-import { numberOf } from '../refusals.ts';
+import { numberOf } from '../argument-checks.ts';
 import { driftOf } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';

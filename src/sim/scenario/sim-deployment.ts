@@ -1,7 +1,7 @@
 /** Implements `sim.deployment`, which adds and removes instances like an orchestrator. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../refusals.ts';
+import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../argument-checks.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { SimPeerOptions } from '../run/sim-options.ts';

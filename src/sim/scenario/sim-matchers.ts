@@ -1,6 +1,6 @@
 /** Matchers for simulations. They work with vitest's `expect` and with compatible libraries. */
 
-import { refuse } from '../refusals.ts';
+import { refuse } from '../argument-checks.ts';
 import type { SimReport } from '../run/run-sim.ts';
 import { SimTimeoutError } from '../run/sim-errors.ts';
 import { Sim } from './sim.ts';

@@ -5,7 +5,7 @@ import type { Peer } from '../../peer/api/peer.ts';
 import { isCausedByAbort } from '../../peer/locks/caused-by-abort.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
-import { functionOf, knownOptions, msOf, wordOf } from '../refusals.ts';
+import { functionOf, knownOptions, msOf, wordOf } from '../argument-checks.ts';
 import { isAssertion } from '../run/is-assertion.ts';
 import { restartOptionsOf } from '../run/resolve-restart.ts';
 import type { RunState } from '../run/run-state.ts';

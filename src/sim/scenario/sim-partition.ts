@@ -1,7 +1,7 @@
 /** Implements `sim.partition()`, which turns node groups or a named shape into network faults. */
 
+import { booleanOf, msOf, wordOf } from '../argument-checks.ts';
 import type { Fault, Shape } from '../faults/fault.ts';
-import { booleanOf, msOf, wordOf } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 
 /** Options for {@link Sim.partition}. */

@@ -3,9 +3,9 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Peer } from '../../peer/api/peer.ts';
+import { functionOf, knownOptions, msOf, refuse } from '../argument-checks.ts';
 import { importCopy } from '../guards/module-copies.ts';
 import { currentRun } from '../guards/run-context.ts';
-import { functionOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';

@@ -1,6 +1,6 @@
 /** Implements `sim.random`, which derives random values for a scenario from the run's seed. */
 
-import { numberOf, refuse } from '../refusals.ts';
+import { numberOf, refuse } from '../argument-checks.ts';
 import { Stream } from '../world/random.ts';
 
 const integerBounds = {

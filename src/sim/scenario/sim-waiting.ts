@@ -1,6 +1,6 @@
 /** Implements `sim.until()` and `sim.at()`, which wait for a condition or a protocol event. */
 
-import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../refusals.ts';
+import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../argument-checks.ts';
 import type { RunState } from '../run/run-state.ts';
 import { SimTimeoutError } from '../run/sim-errors.ts';
 import { formatMs } from '../run/waits.ts';

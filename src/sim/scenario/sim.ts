@@ -1,11 +1,11 @@
 /** Implements `Sim`, the object through which a scenario controls a simulated mesh. */
 
 import { describeValue } from '../../peer/api/words.ts';
+import { functionOf, knownOptions, msOf, refuse } from '../argument-checks.ts';
 import type { Shape } from '../faults/fault.ts';
 import { reportEscape } from '../guards/escapes.ts';
 import { currentRun } from '../guards/run-context.ts';
 import { PostgresRelay, type SimPostgresClient } from '../postgres/relay.ts';
-import { functionOf, knownOptions, msOf, refuse } from '../refusals.ts';
 import { isAssertion } from '../run/is-assertion.ts';
 import { outside } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';

@@ -5,9 +5,10 @@
  */
 
 import { printable } from '../../peer/api/printable.ts';
-import { isRecord } from '../../peer/options/checks.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
 import { timeMs, wallMs } from '../../protocol/model/ids.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
+import { knownOptions, refuse, wordOf } from '../argument-checks.ts';
 import { Answers } from '../checks/answers.ts';
 import type { OnViolation } from '../checks/checker.ts';
 import { checkNames, moreChecksOf, type StartChecks, startCheckers } from '../checks/checkers.ts';
@@ -15,7 +16,6 @@ import { Exclusion } from '../checks/exclusion.ts';
 import { Tokens } from '../checks/tokens.ts';
 import { groupBy } from '../history/maps.ts';
 import { MeshModel } from '../model/mesh-model.ts';
-import { knownOptions, refuse, wordOf } from '../refusals.ts';
 import type { Host } from '../world/host.ts';
 import { latencies } from '../world/latency.ts';
 import { wallAtZeroMs } from '../world/machine-clock.ts';

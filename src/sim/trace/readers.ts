@@ -1,6 +1,6 @@
 /** Composable validators that turn parsed JSON into typed values. */
 
-import { isRecord } from '../../peer/options/checks.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
 import { showValue } from '../json-lines.ts';
 
 /** Returns the typed value, or throws {@link InvalidValue}. `name` appears in the error message. */

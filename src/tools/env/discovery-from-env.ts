@@ -2,7 +2,8 @@
  * Fills in the options implied by `discover`, and rejects the settings that conflict with it.
  */
 
-import { isRecord, type RawOptions } from '../../peer/options/checks.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
+import { type RawOptions } from '../../peer/options/checks.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { type Environment, refuseVariable } from './values.ts';
 

@@ -7,7 +7,7 @@ import type { Peer } from '../../peer/api/peer.ts';
 import { printableName } from '../../peer/api/printable.ts';
 import type { VoterStatus } from '../../peer/api/status.ts';
 import type { Life } from '../../peer/driver/core-context.ts';
-import type { StandingSingleton } from '../../peer/elections/standing-singleton.ts';
+import type { StandingSingleton } from '../../peer/elections/singleton-worker.ts';
 import { listedName } from '../../peer/jobs/records/record-names.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
 import type { Source } from '../../peer/options/resolve-discovery.ts';

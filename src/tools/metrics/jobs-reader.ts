@@ -5,11 +5,11 @@
 
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { wait } from '../../peer/runtime/wait.ts';
-import type { Asker } from '../observer/asker.ts';
 import { askInstances, type InstanceJobs } from '../observer/instance-jobs.ts';
 import { reportJobs } from '../observer/jobs-report.ts';
 import { listSchedules } from '../observer/own-schedules.ts';
-import { defaultTimeoutMs, peerWaitMsFor, type Selection } from '../observer/questions.ts';
+import { defaultTimeoutMs, peerWaitMsFor, type Selection } from '../observer/queries.ts';
+import type { Asker } from '../observer/query-client.ts';
 import type { JobsReport } from '../observer/report.ts';
 import { serviceOf } from '../observer/service.ts';
 import { listWorkers } from '../observer/worker-runs.ts';

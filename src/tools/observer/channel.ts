@@ -8,13 +8,12 @@
  * buffers and parses a message only if it is within those limits.
  */
 
+import { isAmount, isRecord, isTime, type Shape } from '../../peer/codec/shapes.ts';
 import { observerMark } from '../../peer/connections/observer-gate.ts';
-import { isRecord } from '../../peer/options/checks.ts';
-import { isAmount, isTime, type Shape } from '../../peer/options/shapes.ts';
 import type { Runtime } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
-import { JsonGauge, type JsonLimits } from './json-gauge.ts';
-import { isQuestion, limitMax, type Question } from './questions.ts';
+import { JsonGauge, type JsonLimits } from './json-limits.ts';
+import { isQuestion, limitMax, type Question } from './queries.ts';
 
 export interface ChannelSetup {
   readonly runtime: Pick<Runtime, 'monotonic' | 'setTimer' | 'wall'>;

@@ -20,7 +20,7 @@ import { WebSocketTransport } from '../../peer/sockets/websocket-transport.ts';
 import { openSource } from '../../peer/sources/open-source.ts';
 import { unreachableFix } from '../../peer/sources/service-account.ts';
 import type { DiscoverObserverOptions, Observer, ObserverOptions } from './observer.ts';
-import { defaultTimeoutMs } from './questions.ts';
+import { defaultTimeoutMs } from './queries.ts';
 import { type ObserverSetup, RemoteObserver } from './remote-observer.ts';
 
 /**

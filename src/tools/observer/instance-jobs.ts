@@ -3,11 +3,11 @@
  * knows about it, so members are queried too.
  */
 
-import { isText, listOf } from '../../peer/options/shapes.ts';
-import type { Asker } from './asker.ts';
+import { isText, listOf } from '../../peer/codec/shapes.ts';
 import { askedMembersMax } from './mesh-report.ts';
 import { isOwnSchedules, type OwnSchedules } from './own-schedules.ts';
-import type { Selection } from './questions.ts';
+import type { Selection } from './queries.ts';
+import type { Asker } from './query-client.ts';
 import { isListedRun, type ListedRun } from './voter-runs.ts';
 
 export interface InstanceJobs {

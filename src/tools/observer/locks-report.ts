@@ -6,11 +6,11 @@
  */
 
 import { Groups } from '../../protocol/model/groups.ts';
-import type { Asker } from './asker.ts';
 import { type Answer, clockShiftOf } from './channel.ts';
 import { type Followers, isOwnClaims, type OwnRound } from './own-claims.ts';
 import { permitParserFor } from './permit-names.ts';
-import type { DescribedClaims, Selection } from './questions.ts';
+import type { DescribedClaims, Selection } from './queries.ts';
+import type { Asker } from './query-client.ts';
 import type { HolderReport, LockReport, LocksReport, WaiterReport } from './report.ts';
 import { askSemaphores, wholeSemaphores } from './semaphores-report.ts';
 import {

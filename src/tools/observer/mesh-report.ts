@@ -2,11 +2,11 @@
  * Builds the mesh report by collecting each peer's report on its own state.
  */
 
-import { isFlag } from '../../peer/options/shapes.ts';
+import { isFlag } from '../../peer/codec/shapes.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import { peerId } from '../../protocol/model/ids.ts';
-import type { Asker } from './asker.ts';
 import { clockShiftOf } from './channel.ts';
+import type { Asker } from './query-client.ts';
 import type { MeshReport, PeerEntry, PeerReport, ProbeReport } from './report.ts';
 import { isPeerReport, isProbes } from './report-shapes.ts';
 

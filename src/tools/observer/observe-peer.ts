@@ -3,10 +3,9 @@
  */
 
 import type { Peer } from '../../peer/api/peer.ts';
+import { isFlag, type Shape } from '../../peer/codec/shapes.ts';
 import { refuse } from '../../peer/options/checks.ts';
-import { isFlag, type Shape } from '../../peer/options/shapes.ts';
 import { peerParts } from '../../peer/peer-parts.ts';
-import type { Asker } from './asker.ts';
 import { ObserverError, type PeerView } from './observer.ts';
 import { ownReport } from './own-report.ts';
 import {
@@ -15,7 +14,8 @@ import {
   type MeshQuestion,
   meshQuestionOf,
   peerWaitMsFor,
-} from './questions.ts';
+} from './queries.ts';
+import type { Asker } from './query-client.ts';
 import type { ClockReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { serviceOf } from './service.ts';

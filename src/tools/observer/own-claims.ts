@@ -3,8 +3,6 @@
  * exact times, and the followers, which are claims that wait without a round (rule 8.5).
  */
 
-import type { Call } from '../../peer/locks/call.ts';
-import type { Grant } from '../../peer/locks/held-lock.ts';
 import {
   isAmount,
   isFlag,
@@ -15,7 +13,9 @@ import {
   orAbsent,
   orNull,
   type Shape,
-} from '../../peer/options/shapes.ts';
+} from '../../peer/codec/shapes.ts';
+import type { Call } from '../../peer/locks/call.ts';
+import type { Grant } from '../../peer/locks/held-lock.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { type Claim, isWaiting } from '../../protocol/coordinator/claim.ts';
 import type { HolderReport, WaiterReport } from './report.ts';

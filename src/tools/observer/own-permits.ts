@@ -3,12 +3,12 @@
  * and which calls are queued locally.
  */
 
+import { isAmount, isText, listOf, objectOf, type Shape } from '../../peer/codec/shapes.ts';
 import type { Call } from '../../peer/locks/call.ts';
-import { isAmount, isText, listOf, objectOf, type Shape } from '../../peer/options/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { describeCall } from './own-claims.ts';
 import { parsePermitName, permitParserFor } from './permit-names.ts';
-import type { KnownSemaphore, Selection } from './questions.ts';
+import type { KnownSemaphore, Selection } from './queries.ts';
 import type { HolderReport, WaiterReport } from './report.ts';
 import { isHolder, isWaiter } from './report-shapes.ts';
 import { claimsMax } from './voter-queues.ts';

@@ -1,8 +1,6 @@
 /** Lists a peer's registered schedules from memory, without acquiring locks or reading files. */
 
 import { createHash } from 'node:crypto';
-import { listedName } from '../../peer/jobs/records/record-names.ts';
-import type { Span } from '../../peer/jobs/schedules/timetable.ts';
 import {
   isAmount,
   isText,
@@ -10,9 +8,11 @@ import {
   objectOf,
   orAbsent,
   type Shape,
-} from '../../peer/options/shapes.ts';
+} from '../../peer/codec/shapes.ts';
+import { listedName } from '../../peer/jobs/records/record-names.ts';
+import type { Span } from '../../peer/jobs/schedules/timetable.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
-import type { Selection } from './questions.ts';
+import type { Selection } from './queries.ts';
 import type { PlannedJob } from './report.ts';
 import { isPlannedJob } from './report-shapes.ts';
 import {

@@ -5,7 +5,7 @@
 
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { askedMembersMax } from './mesh-report.ts';
-import type { MeshQuestion } from './questions.ts';
+import type { MeshQuestion } from './queries.ts';
 
 /** Time that can be reserved before further queries are delayed, in milliseconds. */
 const burstMs = 500;

@@ -3,7 +3,7 @@
  * have such names too, and only a peer that uses the semaphore can distinguish them.
  */
 
-import type { KnownSemaphore } from './questions.ts';
+import type { KnownSemaphore } from './queries.ts';
 
 export interface PermitName {
   readonly semaphore: string;

@@ -3,9 +3,9 @@
  * different peer when necessary.
  */
 
+import { isAmount, type Shape } from '../../peer/codec/shapes.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import { lockName, nameOf } from '../../peer/options/checks.ts';
-import { isAmount, type Shape } from '../../peer/options/shapes.ts';
 import { hasQuorum } from './has-quorum.ts';
 import {
   type JobsOptions,
@@ -14,7 +14,7 @@ import {
   ObserverError,
   type ReportOptions,
 } from './observer.ts';
-import { listQuestionOf, meshQuestionOf, peerWaitMsFor, type Question } from './questions.ts';
+import { listQuestionOf, meshQuestionOf, peerWaitMsFor, type Question } from './queries.ts';
 import type { JobsReport, LocksReport, MeshReport, StealReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
 import { isInformative, Session } from './session.ts';

@@ -3,10 +3,10 @@
  * last run, or have no record because it is new or follows a full shutdown.
  */
 
-import { isText, listOf } from '../../peer/options/shapes.ts';
-import type { Asker } from './asker.ts';
+import { isText, listOf } from '../../peer/codec/shapes.ts';
 import type { InstanceJobs } from './instance-jobs.ts';
 import type { OwnSchedules, Registration } from './own-schedules.ts';
+import type { Asker } from './query-client.ts';
 import { isOverdue, type ListedRun } from './voter-runs.ts';
 
 /** Updates `next`, `overdue` and `scheduled`, unless some peer's schedules are unknown. */

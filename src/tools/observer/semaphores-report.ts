@@ -5,11 +5,11 @@
  * so its claims are taken from the voters' queues instead.
  */
 
-import type { Asker } from './asker.ts';
 import { clockShiftOf } from './channel.ts';
 import { isOwnPermits, largestOf, type OwnPermits } from './own-permits.ts';
 import { parsePermitName } from './permit-names.ts';
-import { type DescribedClaims, isSemaphores, type Selection } from './questions.ts';
+import { type DescribedClaims, isSemaphores, type Selection } from './queries.ts';
+import type { Asker } from './query-client.ts';
 import type { LockReport } from './report.ts';
 import { joinParts, partOfPermits } from './whole-semaphore.ts';
 

@@ -3,12 +3,12 @@
  */
 
 import { printable } from '../../peer/api/printable.ts';
+import type { Shape } from '../../peer/codec/shapes.ts';
 import { Dial, DialError, type DialOptions } from '../../peer/connections/dial.ts';
-import type { Shape } from '../../peer/options/shapes.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import { Channel, messageBytesMax, type NoAnswer } from './channel.ts';
 import { ObserverError, type ObserverErrorCode } from './observer.ts';
-import type { Question } from './questions.ts';
+import type { Question } from './queries.ts';
 import type { FaultCode } from './report.ts';
 
 const fixByCode: Readonly<Record<ObserverErrorCode, string>> = {

@@ -5,8 +5,8 @@
 import { describeValue, messageOf } from '../../peer/api/words.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { Groups } from '../../protocol/model/groups.ts';
-import type { Asker } from './asker.ts';
 import { reportLocks } from './locks-report.ts';
+import type { Asker } from './query-client.ts';
 import type { LockReport, StealReport } from './report.ts';
 
 /**

@@ -13,14 +13,14 @@ import {
   objectOf,
   orAbsent,
   type Shape,
-} from '../../peer/options/shapes.ts';
+} from '../../peer/codec/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { aheadMs } from '../../protocol/model/clock.ts';
 import { Groups } from '../../protocol/model/groups.ts';
 import { isPeerId, wallMs } from '../../protocol/model/ids.ts';
 import type { Entry, EntryQueue } from '../../protocol/voter/entry.ts';
 import { matchesSelection, parsePermitName, permitParserFor } from './permit-names.ts';
-import type { DescribedClaims, Selection } from './questions.ts';
+import type { DescribedClaims, Selection } from './queries.ts';
 import { isMode } from './report-shapes.ts';
 
 export interface ListedRound {

@@ -5,7 +5,7 @@
 
 import { listedName } from '../../peer/jobs/records/record-names.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
-import type { Selection } from './questions.ts';
+import type { Selection } from './queries.ts';
 import type { JobReport } from './report.ts';
 import { type ListedRun, matcherOf, withinBytes } from './voter-runs.ts';
 

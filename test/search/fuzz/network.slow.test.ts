@@ -9,7 +9,7 @@ import { DialerHandshake, ListenerHandshake } from '../../../src/peer/handshake/
 import { encodeEnvelope, parseEnvelope } from '../../../src/peer/handshake/handshake-messages.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import { Channel, messageBytesMax } from '../../../src/tools/observer/channel.ts';
-import { isQuestion, type Question } from '../../../src/tools/observer/questions.ts';
+import { isQuestion, type Question } from '../../../src/tools/observer/queries.ts';
 import { isLocksReport, isMeshReport } from '../../../src/tools/observer/report-shapes.ts';
 import { serviceOf } from '../../../src/tools/observer/service.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';

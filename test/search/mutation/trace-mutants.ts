@@ -22,7 +22,7 @@ A configuration change whose target has exited blocks all grants for a third of 
     wrong: /^a has recovered[\s\S]*^a has recovered/m,
     ...parseMutant(`lease-skipped-beside-an-old-peer: check old-peer-keeps-the-lease, rules 16.12
 A restarted voter skips its lease wait although it is linked to a version 2 peer.
-@ src/protocol/change/start.ts
+@ src/protocol/change/startup-rules.ts
 - .version2Peers().length > 0
 + .version2Peers().length < 0`),
   },
@@ -126,7 +126,7 @@ A member stops its lookups, so it never offers its listed address.
   },
   {
     wrong: /look-ups: 31 32 33 34/,
-    ...parseMutant(`failing-source-gets-no-rest: check blind-founder, rules 13.3
+    ...parseMutant(`failing-source-gets-no-rest: check blind-bootstrapper, rules 13.3
 A peer queries a failing discovery source every second, which keeps the source throttled.
 @ src/protocol/discovery/look-ups.ts
 - ? 0 : listGapMsMax / 2;
@@ -230,7 +230,7 @@ A holder joins the announced mesh without carrying over its locks, and loses a v
   },
   {
     wrong: /b opens[\s\S]*^nolinks c no/m,
-    ...parseMutant(`unlinked-holder-counts-as-gathered: check founder-awaits-the-locks, rules 13.17
+    ...parseMutant(`unlinked-holder-counts-as-gathered: check bootstrapper-awaits-the-locks, rules 13.17
 A bootstrapping peer opens its mesh before a holder has sent its locks, and can grant them again.
 @ src/protocol/discovery/bootstrap.ts
 - (!holdsLocks || gathered.includes(id))

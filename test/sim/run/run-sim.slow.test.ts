@@ -14,7 +14,7 @@ import {
   swarm,
 } from '../../../src/sim/index.ts';
 import { resolveSim } from '../../../src/sim/run/resolve-sim.ts';
-import { type RunSetup, runOnce } from '../../../src/sim/run/run-once.ts';
+import { type RunSetup, runOnce } from '../../../src/sim/run/run-seed.ts';
 
 /** Three nodes take turns with a lock, and log each event to `lines`. */
 async function takeTurns(sim: Sim, lines: string[]): Promise<void> {

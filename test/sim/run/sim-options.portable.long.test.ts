@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
-import { fewest } from '../../../src/sim/run/fewest.ts';
+import { fewest } from '../../../src/sim/run/shrink.ts';
 import { formatToken, parseToken } from '../../../src/sim/run/sim-token.ts';
 import { smallPlan } from '../../support/small-plan.ts';
 

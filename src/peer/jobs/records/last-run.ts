@@ -11,7 +11,7 @@ import {
   orAbsent,
   orNull,
   type Shape,
-} from '../../options/shapes.ts';
+} from '../../codec/shapes.ts';
 
 /** `completed` is for node-cron, which does not report whether the work threw. */
 export type RunOutcome = 'succeeded' | 'failed' | 'completed';

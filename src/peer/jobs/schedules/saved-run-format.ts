@@ -1,7 +1,7 @@
 /** Formats and parses the lines of a job's run log (see docs/internals/formats.md). */
 
 import { describeValue } from '../../api/words.ts';
-import { isCount, isTime, objectOf, orNull } from '../../options/shapes.ts';
+import { isCount, isTime, objectOf, orNull } from '../../codec/shapes.ts';
 import { isLastRun, type LastRun } from '../records/last-run.ts';
 
 export interface SavedRun {

@@ -2,15 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { RecordSlot } from '../../../protocol/model/record.ts';
-import {
-  isCount,
-  isText,
-  isTime,
-  listOf,
-  objectOf,
-  oneOf,
-  orAbsent,
-} from '../../options/shapes.ts';
+import { isCount, isText, isTime, listOf, objectOf, oneOf, orAbsent } from '../../codec/shapes.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { prefixOf } from '../records/record-names.ts';
 import { dueOf, graceMs } from './next-step.ts';

@@ -2,7 +2,7 @@
 
 import type { DateLike, Fire, UntimedFire } from '../../api/singleton.ts';
 import { describeValue } from '../../api/words.ts';
-import { isRecord } from '../../options/checks.ts';
+import { isRecord } from '../../codec/shapes.ts';
 
 export type Occurrence =
   | { readonly kind: 'untimed' }

@@ -8,7 +8,7 @@ import { after } from '../../runtime/alarm.ts';
 import { timeOfIso } from '../../runtime/iso-time.ts';
 import { keptMs } from '../records/record-access.ts';
 import type { JobOccurrence } from './job-call.ts';
-import type { Jobs } from './jobs.ts';
+import type { Jobs } from './singletons.ts';
 
 const cronPrefix = 'cron:';
 

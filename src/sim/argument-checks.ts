@@ -4,7 +4,8 @@
  */
 
 import { describeValue } from '../peer/api/words.ts';
-import { flagOf, isRecord, refuse } from '../peer/options/checks.ts';
+import { isRecord } from '../peer/codec/shapes.ts';
+import { flagOf, refuse } from '../peer/options/checks.ts';
 
 export { refuse };
 

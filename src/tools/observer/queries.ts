@@ -3,7 +3,6 @@
  * arguments, and validates those received as JSON.
  */
 
-import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/checks.ts';
 import {
   anyOf,
   isAmount,
@@ -16,7 +15,8 @@ import {
   orNull,
   type Shape,
   within,
-} from '../../peer/options/shapes.ts';
+} from '../../peer/codec/shapes.ts';
+import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/checks.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 
 export interface Selection {

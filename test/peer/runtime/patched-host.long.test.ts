@@ -42,7 +42,7 @@ const twoCopies = (replace: string): string => `
   ${replace};
   copies.push(require('lockmesh'));
   for (const order of [copies, copies.toReversed()]) {
-    const discover = mkdtempSync(require('node:os').tmpdir() + '/guest-');
+    const discover = mkdtempSync(require('node:os').tmpdir() + '/host-');
     const peers = [];
     for (const { createPeer } of order) {
       const peer = await createPeer({ discover });

@@ -1,9 +1,9 @@
 /** Decides which of a semaphore's waiting calls makes each claim, and which takes each grant. */
 
-import { Table } from '../../protocol/collections/table.ts';
-import { assert } from '../../protocol/model/assert.ts';
-import type { Call } from './call.ts';
-import type { ClaimRequest } from './lock-request.ts';
+import { Table } from '../../../protocol/collections/table.ts';
+import { assert } from '../../../protocol/model/assert.ts';
+import type { Call } from '../call.ts';
+import type { ClaimRequest } from '../lock-request.ts';
 
 /** Limit for counts and searches in a line, which may contain thousands of calls. */
 const aheadMax = 256;

@@ -7,12 +7,12 @@
  * made before it started. Many calls for a full semaphore are therefore nearly as cheap as one.
  */
 
-import type { Failure } from '../../protocol/model/output.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
-import type { CoreCallHandler, Outcome } from './call.ts';
-import { isBusy } from './failures.ts';
-import { HeldLock } from './held-lock.ts';
-import { type ClaimRequest, slotOf, slotsRequestOf } from './lock-request.ts';
+import type { Failure } from '../../../protocol/model/output.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import type { CoreCallHandler, Outcome } from '../call.ts';
+import { isBusy } from '../failures.ts';
+import { HeldLock } from '../held-lock.ts';
+import { type ClaimRequest, slotOf, slotsRequestOf } from '../lock-request.ts';
 import type { Slots } from './slots.ts';
 
 /** Number of slots in each successive batch of a search. Later batches use the last size. */

@@ -3,7 +3,7 @@
  * behind one permit. The guess is only a hint, because the voters decide.
  */
 
-import type { HeldLock } from './held-lock.ts';
+import type { HeldLock } from '../held-lock.ts';
 
 export class Slots {
   readonly count: number;

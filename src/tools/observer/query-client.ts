@@ -2,10 +2,10 @@
  * Defines the interface through which a peer queries other peers while it builds a report.
  */
 
-import type { Shape } from '../../peer/options/shapes.ts';
+import type { Shape } from '../../peer/codec/shapes.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import type { Answer } from './channel.ts';
-import type { Question } from './questions.ts';
+import type { Question } from './queries.ts';
 
 export interface Asker {
   readonly parts: PeerParts;

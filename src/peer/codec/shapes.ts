@@ -3,8 +3,6 @@
  * add fields.
  */
 
-import { isRecord } from './checks.ts';
-
 export type Shape<T> = (value: unknown) => value is T;
 
 export type Fields<T> = { readonly [Key in keyof T]-?: Shape<T[Key]> };
@@ -19,6 +17,11 @@ export const isCount = (it: unknown): it is number => isAmount(it) && Number.isI
 
 /** Accepts a timestamp, with enough margin that it stays a valid `Date` after adding an offset. */
 export const isTime: Shape<number> = within(-1e15, 1e15);
+
+/** Returns whether `value` is a non-null object other than an array. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
 
 export function within(min: number, max: number): Shape<number> {
   return (value): value is number => typeof value === 'number' && value >= min && value <= max;

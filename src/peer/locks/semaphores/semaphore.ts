@@ -4,18 +4,19 @@
  * majority.
  */
 
-import { nameBytesMax } from '../../protocol/model/resources.ts';
-import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../api/semaphore.ts';
-import { unawaited } from '../events/unawaited.ts';
-import { callbackOf, isRecord, nameOf, refuse, requireWork } from '../options/checks.ts';
-import type { Calls } from './calls.ts';
-import type { HeldLock } from './held-lock.ts';
+import { nameBytesMax } from '../../../protocol/model/resources.ts';
+import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../../api/semaphore.ts';
+import { isRecord } from '../../codec/shapes.ts';
+import { unawaited } from '../../events/unawaited.ts';
+import { callbackOf, nameOf, refuse, requireWork } from '../../options/checks.ts';
+import type { Calls } from '../calls.ts';
+import type { HeldLock } from '../held-lock.ts';
 import {
   permitRequestOf,
   type SemaphoreShape,
   slotOf,
   tryPermitRequestOf,
-} from './lock-request.ts';
+} from '../lock-request.ts';
 
 const act = 'create a semaphore';
 

@@ -1,14 +1,14 @@
 /** Tests voter selection (rules 13.10, 13.14), and how long a closing peer waits (rule 13.12). */
 
 import { describe, expect, test } from 'vitest';
+import { leavesAt } from '../../../src/protocol/discovery/handoff.ts';
+import type { Note } from '../../../src/protocol/discovery/report.ts';
 import {
   chooseTarget,
   dependsOnOneZone,
   hasTwoCandidates,
   isSettled,
-} from '../../../src/protocol/discovery/choice.ts';
-import { leavesAt } from '../../../src/protocol/discovery/handoff.ts';
-import type { Note } from '../../../src/protocol/discovery/report.ts';
+} from '../../../src/protocol/discovery/voter-selection.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
 
 const leaseMs = 10_000;

@@ -3,11 +3,11 @@
  * different pools, so a call never queues behind a call that can use fewer slots.
  */
 
-import { Table } from '../../protocol/collections/table.ts';
-import { hashOfText } from '../../protocol/model/hash.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
-import type { CoreCallHandler } from './call.ts';
-import type { SemaphoreShape } from './lock-request.ts';
+import { Table } from '../../../protocol/collections/table.ts';
+import { hashOfText } from '../../../protocol/model/hash.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import type { CoreCallHandler } from '../call.ts';
+import type { SemaphoreShape } from '../lock-request.ts';
 import { PermitLine } from './permit-line.ts';
 import { PermitTries } from './permit-tries.ts';
 import { Slots } from './slots.ts';

@@ -16,11 +16,11 @@ import type { LeaderCallback } from '../../api/election.ts';
 import { LockLostError } from '../../api/errors.ts';
 import type { Lock } from '../../api/lock.ts';
 import type { SingletonFire } from '../../api/singleton.ts';
+import { isRecord } from '../../codec/shapes.ts';
 import { unawaited } from '../../events/unawaited.ts';
 import { maxHoldOf } from '../../locks/lock-request.ts';
 import {
   flagOf,
-  isRecord,
   lockName,
   msOf,
   type NameKind,

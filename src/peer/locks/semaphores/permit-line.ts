@@ -12,14 +12,14 @@
  * between calls, because each call would otherwise request all slots and withdraw all but one.
  */
 
-import { lastLeadMs, nextRefreshAt } from '../../protocol/coordinator/refreshes.ts';
-import type { Failure, WaitReport } from '../../protocol/model/output.ts';
-import type { PeerContext } from '../driver/peer-context.ts';
-import { after } from '../runtime/alarm.ts';
-import { Call, type CallHandler, type CoreCallHandler } from './call.ts';
-import { isBusy } from './failures.ts';
-import { HeldLock } from './held-lock.ts';
-import { type ClaimRequest, lineRequestOf } from './lock-request.ts';
+import { lastLeadMs, nextRefreshAt } from '../../../protocol/coordinator/refreshes.ts';
+import type { Failure, WaitReport } from '../../../protocol/model/output.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import { after } from '../../runtime/alarm.ts';
+import { Call, type CallHandler, type CoreCallHandler } from '../call.ts';
+import { isBusy } from '../failures.ts';
+import { HeldLock } from '../held-lock.ts';
+import { type ClaimRequest, lineRequestOf } from '../lock-request.ts';
 import { hasSameTerms, PermitCalls } from './permit-calls.ts';
 import type { Slots } from './slots.ts';
 
