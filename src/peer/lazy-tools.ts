@@ -5,7 +5,7 @@ import type { PageHandler } from './api/page.ts';
 import type { Peer } from './api/peer.ts';
 import type { ObserverService } from './connections/observer-gate.ts';
 import type { Log } from './events/log.ts';
-import { optionsOf, refuse } from './options/checks.ts';
+import { optionsOf, throwInvalid } from './options/checks.ts';
 import { isPlaceholder } from './options/placeholder.ts';
 import { type PeerParts, peerParts } from './peer-parts.ts';
 import { untilLoaded } from './runtime/until-loaded.ts';
@@ -61,10 +61,10 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
       );
     }
     if (isPlaceholder(password))
-      refuse(act, 'the "password" option must not be a placeholder', password);
+      throwInvalid(act, 'the "password" option must not be a placeholder', password);
   }
   if (trustLoopback !== undefined && typeof trustLoopback !== 'boolean') {
-    return refuse(act, 'trustLoopback must be true or false', trustLoopback);
+    return throwInvalid(act, 'trustLoopback must be true or false', trustLoopback);
   }
   if (trustLoopback === false && password === undefined && secrets.length === 0) {
     throw new TypeError(

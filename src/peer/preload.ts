@@ -20,7 +20,7 @@ const retryMsMax = 60_000;
 /** Defined only under Jest, which fails a run if a module loads after the last test. */
 declare const jest: unknown;
 
-export function preloadSoon({ emitter, life, options: { logger } }: PeerParts): void {
+export function preloadSoon({ emitter, lifecycle, options: { logger } }: PeerParts): void {
   if (typeof jest !== 'undefined') return;
   const loaders: (() => unknown)[] = [importService, importPage, loadCroner];
   if (logger === null) loaders.push(loadDefaultLogger);
@@ -29,7 +29,7 @@ export function preloadSoon({ emitter, life, options: { logger } }: PeerParts): 
     for (const timer of timers.values()) nodeTimers.clearTimeout(timer);
   });
   const loadAfter = (ms: number, load: () => unknown): void => {
-    if (life.state === 'closed') return;
+    if (lifecycle.state === 'closed') return;
     const attempt = async (): Promise<void> => {
       try {
         await load();

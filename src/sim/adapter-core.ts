@@ -5,7 +5,7 @@
  */
 
 export type { Lock } from '../peer/api/lock.ts';
-export { knownOptions, numberOf, refuse } from './argument-checks.ts';
+export { knownOptions, numberOf, throwInvalid } from './argument-checks.ts';
 export { requireFastCheck } from './commands/fast-check-version.ts';
 export {
   type LockCommand,

@@ -5,9 +5,9 @@
 
 import { describeValue } from '../peer/api/words.ts';
 import { isRecord } from '../peer/codec/shapes.ts';
-import { flagOf, refuse } from '../peer/options/checks.ts';
+import { flagOf, throwInvalid } from '../peer/options/checks.ts';
 
-export { refuse };
+export { throwInvalid };
 
 /** The valid range of a number, including both limits. */
 interface Bounds {
@@ -28,7 +28,7 @@ function subjectOf(what: string): string {
 export function msOf(act: string, value: unknown, what = 'the duration'): number {
   if (typeof value === 'number' && value >= 0 && value <= msMax) return value;
   const wanted = `${subjectOf(what)} must be a number of milliseconds from 0 to ${msMax}`;
-  return refuse(act, wanted, value);
+  return throwInvalid(act, wanted, value);
 }
 
 export function numberOf(
@@ -39,7 +39,7 @@ export function numberOf(
   const isIn = typeof value === 'number' && value >= least && value <= most;
   if (isIn && (!whole || Number.isInteger(value))) return value;
   const kind = whole ? 'an integer' : 'a number';
-  return refuse(act, `${subjectOf(what)} must be ${kind} from ${least} to ${most}`, value);
+  return throwInvalid(act, `${subjectOf(what)} must be ${kind} from ${least} to ${most}`, value);
 }
 
 export function booleanOf(act: string, value: unknown, option: string): boolean {
@@ -53,7 +53,7 @@ export function functionOf<F extends (...args: never[]) => unknown>(
 ): F {
   return typeof value === 'function'
     ? value
-    : refuse(act, `${subjectOf(what)} must be a function`, value);
+    : throwInvalid(act, `${subjectOf(what)} must be a function`, value);
 }
 
 /** Validates that `value` is one of the strings in `of`. */
@@ -71,7 +71,7 @@ export function wordOf<Word extends string>(
 /** Validates that `value` is `undefined`, or an object whose keys are all in `known`. */
 export function knownOptions(act: string, value: unknown, known: readonly string[]): void {
   if (value === undefined) return;
-  if (!isRecord(value)) refuse(act, 'options must be an object', value);
+  if (!isRecord(value)) throwInvalid(act, 'options must be an object', value);
   const unknown = Object.keys(value).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   throw new TypeError(

@@ -80,7 +80,7 @@ export class DiscoveryLog {
     if (now - this.#wait.sinceMs < (type === null ? faultMsMin / 3 : faultMsMin)) return;
     this.#loggedCauses.add(cause);
     if (type === null) log.write('info', describe());
-    else this.#warnSeldom(`${type} ${cause}`, { type, message: describe() });
+    else this.#warnThrottled(`${type} ${cause}`, { type, message: describe() });
   }
 
   onPortInUse(): void {
@@ -107,14 +107,14 @@ export class DiscoveryLog {
       `This peer is giving up its vote because discovery (${describeSource(this.#source)}) does ` +
       'not list it, so new instances cannot find it. It can still acquire locks, and can vote ' +
       `again once it is listed. ${fix}`;
-    this.#warnSeldom('unlisted', { type: 'not-listed', message });
+    this.#warnThrottled('unlisted', { type: 'not-listed', message });
   }
 
   onMismatch(address: string, detail: string): void {
     const message =
       `The discovered peer at ${address} cannot join this mesh: ${detail}. Use the same ` +
       '"discover", "mesh", "secret" and "tls" options on all instances.';
-    this.#warnSeldom(address, { type: 'refused', message });
+    this.#warnThrottled(address, { type: 'refused', message });
   }
 
   onUnresponsivePod(pod: Pod, { cause, detail, since }: UnresponsiveResult): void {
@@ -129,7 +129,7 @@ export class DiscoveryLog {
       `Locks are working, but ${pod.addresses[0]} is unresponsive (${detail}). If the voters ` +
       'crash, a new mesh cannot form while that address is unresponsive. ' +
       `${unresponsivePodFix(pod, cause)}.`;
-    this.#warnSeldom(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
+    this.#warnThrottled(`pod ${pod.name}`, { type: 'silent-address', message: printable(message) });
   }
 
   /** @param isByLabel whether the zones come from pod labels */
@@ -145,7 +145,7 @@ export class DiscoveryLog {
     const message =
       'Most voters are in the same zone. If that zone fails, no locks can be granted until a new ' +
       `mesh has formed. ${zoneFix}.`;
-    this.#warnSeldom('one-zone', { type: 'one-zone', message });
+    this.#warnThrottled('one-zone', { type: 'one-zone', message });
   }
 
   /** @param isOnlyVoter false while a long `lockmesh run` command makes three voters possible */
@@ -169,7 +169,7 @@ export class DiscoveryLog {
       `${describeMs(forMs)}, so two peers may have held the same lock. Only the newer mesh will ` +
       `keep running. Check that discovery (${describeSource(this.#source)}) lists every ` +
       'running instance.';
-    this.#warnSeldom(`two-meshes ${since}`, { type: 'two-meshes', message }, 'error');
+    this.#warnThrottled(`two-meshes ${since}`, { type: 'two-meshes', message }, 'error');
   }
 
   onResign(reason: ResignReason): void {
@@ -209,7 +209,7 @@ export class DiscoveryLog {
     this.#context.log.write('info', 'Bootstrapped a new mesh with this peer as its only voter');
   }
 
-  #warnSeldom(kind: string, warning: PeerWarning, level?: 'error'): void {
+  #warnThrottled(kind: string, warning: PeerWarning, level?: 'error'): void {
     const { runtime, warner } = this.#context;
     if (this.#limit.pass(kind, runtime.monotonic()) !== null) warner.warn(warning, level);
   }

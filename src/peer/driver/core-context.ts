@@ -28,7 +28,7 @@ export interface SharedContext {
   readonly emitter: Emitter;
   readonly warner: Warner;
   readonly journal: Journal;
-  readonly life: Readonly<Life>;
+  readonly lifecycle: Readonly<Lifecycle>;
 }
 
 /** Dependencies and callbacks that each core of a peer uses. */
@@ -68,7 +68,7 @@ export interface DiscoveryHooks {
   /** Handles a peer note, and returns whether it is valid. */
   onNote(peer: PeerId, bytes: Uint8Array, remote: string): boolean;
   /** Called when a link has closed or a dial has finished. */
-  onNews(): void;
+  onStateChange(): void;
   /** Returns whether the next `checkPause` call will replace the core. */
   isResignDue(): boolean;
   /** Replaces the core after a long pause (rule 13.9). Called before each use of the core. */
@@ -76,12 +76,12 @@ export interface DiscoveryHooks {
 }
 
 /**
- * The life cycle of a peer. Only `MeshPeer` changes it.
+ * The lifecycle of a peer. Only `MeshPeer` changes it.
  *
  *     open ──close({ drain })──▶ draining ──▶ closing ──▶ closed
  *       └──close(), a bug, or another process with this ID──▶ closing
  */
-export class Life {
+export class Lifecycle {
   state: 'open' | 'draining' | 'closing' | 'closed' = 'open';
   /** The grace period that `close` was given. */
   drainMs = 0;

@@ -124,7 +124,7 @@ export class Driver implements WatchedCore {
       onSaved: (input) => this.tell(input),
       onFailed: (error) =>
         this.#guard(() => {
-          warner.warnSeldom(stateFileWarning(error));
+          warner.warnThrottled(stateFileWarning(error));
           this.#openTurn();
         }),
     };
@@ -309,7 +309,7 @@ export class Driver implements WatchedCore {
       onScheduled: () =>
         this.#guard(() => {
           this.#openTurn();
-          if (this.#context.mesh.bootstrapOrigin !== 0) discoveryHooks()?.onNews();
+          if (this.#context.mesh.bootstrapOrigin !== 0) discoveryHooks()?.onStateChange();
         }),
     };
   }
@@ -395,7 +395,7 @@ export class Driver implements WatchedCore {
           other: output.peer,
         });
         if (output.reason === 'mesh' && this.#context.mesh.hasFixedIds) {
-          this.#context.warner.warnSeldom(otherMeshWarning(output.peer));
+          this.#context.warner.warnThrottled(otherMeshWarning(output.peer));
         }
         return this.#links.drop(output.peer, output.reason);
       case 'clock-ahead':
@@ -417,7 +417,7 @@ export class Driver implements WatchedCore {
     const detail = `clock of ${peer} is ${aheadMs} ms ahead of the wall clock of ${this.peer}`;
     this.#links.drop(peer, { code: 'clock-ahead', detail, aheadMs });
     const { options, warner } = this.#context;
-    warner.warnSeldom(clockAheadWarning(peer, { aheadMs, allowedMs: options.maxClockAheadMs }));
+    warner.warnThrottled(clockAheadWarning(peer, { aheadMs, allowedMs: options.maxClockAheadMs }));
   }
 
   /**

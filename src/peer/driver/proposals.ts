@@ -85,10 +85,11 @@ export class Proposals {
    * @throws {ChangeError} if the change fails, or a voter does not respond at a new or changed URL
    */
   async propose(configuration: Configuration): Promise<MeshState> {
-    const { life, options } = this.#context;
+    const { lifecycle, options } = this.#context;
     // With discovery, a closing voter proposes its successor (rule 13.12).
-    const isOpen = life.state === 'open' || (options.discovery !== null && life.state !== 'closed');
-    if (!isOpen) throw life.closedError('Cannot change the mesh');
+    const isOpen =
+      lifecycle.state === 'open' || (options.discovery !== null && lifecycle.state !== 'closed');
+    if (!isOpen) throw lifecycle.closedError('Cannot change the mesh');
     checkUrls(configuration);
     if (this.#call !== null) throw new ChangeError('busy');
     return await wait<MeshState>({}, (resolve, reject) => {

@@ -68,7 +68,7 @@ export class Campaign {
   constructor(context: CampaignContext, claim: ClaimRequest, kind: CampaignKind) {
     this.#context = context;
     this.#kind = kind;
-    this.#claim = { ...claim, isCampaign: true, signal: this.#stop.signal };
+    this.#claim = { ...claim, isBackground: true, signal: this.#stop.signal };
     context.duplicates.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
   }
 

@@ -12,12 +12,12 @@ import { describeNames, describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import type { Calls } from '../locks/calls.ts';
 import { acquireRequestOf } from '../locks/lock-request.ts';
-import { byteOrderMark, lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
+import { byteOrderMark, lockName, nameOf, optionsOf, throwInvalid } from '../options/checks.ts';
 import type { CampaignContext } from './campaign.ts';
 import { DuplicateCampaigns } from './duplicate-campaigns.ts';
 import { EarlyReturns } from './early-returns.ts';
 import { MeshElection } from './mesh-election.ts';
-import { StandingSingleton, type Worker } from './singleton-worker.ts';
+import { SingletonWorker, type Worker } from './singleton-worker.ts';
 
 /** One election, with all objects that `peer.elect` has returned for it. */
 interface Observed {
@@ -32,7 +32,7 @@ export class Elections {
   readonly #byName = new Map<string, Observed>();
   /** All election objects. Each is removed once it is closed and its work has settled. */
   readonly #active = new Set<MeshElection>();
-  readonly #alwaysSingletons = new Set<StandingSingleton>();
+  readonly #workers = new Set<SingletonWorker>();
 
   constructor(context: PeerContext, calls: Calls) {
     this.#context = {
@@ -45,8 +45,8 @@ export class Elections {
   }
 
   /** The singletons with `per: 'always'` that have not stopped. */
-  get workers(): ReadonlySet<StandingSingleton> {
-    return this.#alwaysSingletons;
+  get workers(): ReadonlySet<SingletonWorker> {
+    return this.#workers;
   }
 
   /** Implements `peer.elect`. @throws the same errors as `peer.elect` */
@@ -54,9 +54,9 @@ export class Elections {
     const value = valueIn(options);
     const request = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
     const claim = { ...request, value };
-    const { life } = this.#context;
-    if (life.state !== 'open')
-      throw life.closedError(`Cannot create election ${describeNames([name])}`);
+    const { lifecycle } = this.#context;
+    if (lifecycle.state !== 'open')
+      throw lifecycle.closedError(`Cannot create election ${describeNames([name])}`);
     const observed = this.#observe(name);
     const onClosed = (settled: Promise<unknown>): void => this.#onClosed(election, settled);
     const election = new MeshElection(this.#context, claim, onClosed);
@@ -82,10 +82,10 @@ export class Elections {
       );
     }
     const claim = acquireRequestOf(nameOf(name, { ...lockName, act }), { linger: 0 }, false);
-    const alwaysSingleton = new StandingSingleton(this.#context, claim, worker);
-    this.#alwaysSingletons.add(alwaysSingleton);
-    void alwaysSingleton.ended.then(() => this.#alwaysSingletons.delete(alwaysSingleton));
-    return alwaysSingleton;
+    const singleton = new SingletonWorker(this.#context, claim, worker);
+    this.#workers.add(singleton);
+    void singleton.ended.then(() => this.#workers.delete(singleton));
+    return singleton;
   }
 
   /** @param leader `null` if no leader is known */
@@ -123,7 +123,7 @@ export class Elections {
     const cannotLead = errorFor('Cannot lead');
     const cannotRun = errorFor('Cannot run');
     for (const election of [...this.#active]) election.end(cannotLead);
-    for (const alwaysSingleton of this.#alwaysSingletons) alwaysSingleton.end(cannotRun);
+    for (const singleton of this.#workers) singleton.end(cannotRun);
   }
 
   #observe(name: string): Observed {
@@ -156,15 +156,20 @@ export class Elections {
 /** Returns the validated `value` option. @throws `TypeError` if the options are invalid */
 function valueIn(options: unknown): string {
   const { value = '' } = optionsOf(options, act, ['value']);
-  if (typeof value !== 'string') return refuse(act, 'the "value" option must be a string', value);
+  if (typeof value !== 'string')
+    return throwInvalid(act, 'the "value" option must be a string', value);
   const bytes = Buffer.byteLength(value);
   if (bytes > valueBytesMax) {
-    return refuse(act, `the "value" option must be at most ${valueBytesMax} bytes in UTF-8`, bytes);
+    return throwInvalid(
+      act,
+      `the "value" option must be at most ${valueBytesMax} bytes in UTF-8`,
+      bytes,
+    );
   }
   if (!isValue(value))
-    return refuse(act, 'the "value" option must not contain lone surrogates', value);
+    return throwInvalid(act, 'the "value" option must not contain lone surrogates', value);
   if (!value.startsWith(byteOrderMark)) return value;
-  return refuse(act, 'the "value" option must not begin with a byte order mark', value);
+  return throwInvalid(act, 'the "value" option must not begin with a byte order mark', value);
 }
 
 const act = 'elect';

@@ -31,7 +31,7 @@ export interface WorkerRun {
   readonly tookMs: number | null;
 }
 
-export class StandingSingleton implements RunningSingleton {
+export class SingletonWorker implements RunningSingleton {
   readonly name: string;
   readonly #context: CampaignContext;
   readonly #campaign: Campaign;

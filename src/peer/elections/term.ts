@@ -73,11 +73,12 @@ export class Term {
    */
   abort(reason: unknown): void {
     if (!this.#isWorking) return;
-    const { life, runtime } = this.#context;
+    const { lifecycle, runtime } = this.#context;
     const warn = (ms: number): void => this.#warn(ms);
-    if (life.state !== 'open') {
+    if (lifecycle.state !== 'open') {
       this.#reminder?.cancel();
-      const canHang = life.state === 'draining' && life.drainMs === Infinity && this.lock.held;
+      const canHang =
+        lifecycle.state === 'draining' && lifecycle.drainMs === Infinity && this.lock.held;
       if (canHang) this.#reminder = new Reminder(runtime, warnInInfiniteDrainAfterMs, warn);
     } else if (!this.signal.aborted) {
       this.#reminder = new Reminder(runtime, warnAfterMs, warn);

@@ -5,7 +5,7 @@
 
 import { EventEmitter } from 'node:events';
 import { describeValue } from '../api/words.ts';
-import { refuse } from '../options/checks.ts';
+import { throwInvalid } from '../options/checks.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
 import type { Log } from './log.ts';
 
@@ -92,7 +92,7 @@ export class CheckedEmitter extends EventEmitter {
       );
     }
     if (typeof listener !== 'function') {
-      refuse(`listen for ${String(event)}`, 'the listener must be a function', listener);
+      throwInvalid(`listen for ${String(event)}`, 'the listener must be a function', listener);
     }
     this.onListen(event);
     return [event, listener];

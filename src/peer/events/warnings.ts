@@ -47,7 +47,7 @@ export class Warner {
   }
 
   /** Warns like `warn`, but with a rate limit for each combination of warning type and `about`. */
-  warnSeldom(warning: PeerWarning, about: string = warning.peer ?? ''): void {
+  warnThrottled(warning: PeerWarning, about: string = warning.peer ?? ''): void {
     const suppressed = this.#limit.pass(`${warning.type} ${about}`, this.#monotonic());
     if (suppressed === null) return;
     this.warn({ ...warning, message: withSuppressed(warning.message, suppressed) });

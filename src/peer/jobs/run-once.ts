@@ -23,7 +23,7 @@ import {
   claimOn,
   type JobContext,
   keptMs,
-  withLock,
+  retryUnderRecordLock,
 } from './records/record-access.ts';
 import { recordName } from './records/record-names.ts';
 import { hiddenWarning, resultRoomWarning, unsharedWarning } from './singletons/job-warnings.ts';
@@ -111,7 +111,7 @@ export class RunOnce {
 
   async run(name: unknown, work: (lock: Lock) => unknown, options: unknown): Promise<unknown> {
     const call = this.#callOf(name, work, options);
-    const { life, calls, records } = this.#context;
+    const { lifecycle, calls, records } = this.#context;
     const { recordName, request, signal, start } = call;
     signal?.throwIfAborted();
     let kept = calls.admits(request) ? cachedResultFor(call, start) : null;
@@ -120,14 +120,14 @@ export class RunOnce {
       // Keep a drain waiting until this call makes its claim, immediately after `answer`.
       void calls.drain.include(answer.then());
       await answer;
-      call.request = { ...request, hasWaited: life.state === 'draining' };
-      const isServed = life.state === 'open' || life.state === 'draining';
+      call.request = { ...request, hasWaited: lifecycle.state === 'draining' };
+      const isServed = lifecycle.state === 'open' || lifecycle.state === 'draining';
       kept = isServed ? cachedResultFor(call, records.start(recordName)) : null;
     }
     signal?.throwIfAborted();
     if (kept !== null) return decodeResult(kept);
     // A caller that holds locks needs its own claim, for deadlock detection (protocol section 9).
-    const needsOwnClaim = life.state !== 'open' || request.holding?.length;
+    const needsOwnClaim = lifecycle.state !== 'open' || request.holding?.length;
     const { share, value } = await (needsOwnClaim ? this.#lead(call) : this.#join(call));
     return call.lock === null ? share() : value;
   }
@@ -185,7 +185,7 @@ export class RunOnce {
     this.#claimants.set(call.name, claimants);
     claimants.count += 1;
     try {
-      return await withLock(
+      return await retryUnderRecordLock(
         () => this.#context.calls.obtain(call.request),
         (lock) => this.#readOrRun(call, lock, claimants),
         // Retry only before the work has started, so that one call never runs it twice.
@@ -204,7 +204,7 @@ export class RunOnce {
     const load = core.driver.node.records.resultLoad;
     const wasNearQuota = this.#isNearQuota;
     this.#isNearQuota = load >= (wasNearQuota ? resultLoads.low : resultLoads.high);
-    if (this.#isNearQuota && !wasNearQuota) warner.warnSeldom(resultRoomWarning(load));
+    if (this.#isNearQuota && !wasNearQuota) warner.warnThrottled(resultRoomWarning(load));
   }
 
   async #readOrRun(call: Call, lock: HeldLock, claimants: Claimants): Promise<Result> {
@@ -241,9 +241,9 @@ export class RunOnce {
       const content = { value: text, keepMs: call.keepMs, isHistory };
       const { outcome } = await records.write(lock, call.recordName, content);
       if (outcome === 'old-voters') throw this.#oldVotersError(lock);
-      if (hidden) warner.warnSeldom(hiddenWarning(call.name, hidden.path), call.name);
+      if (hidden) warner.warnThrottled(hiddenWarning(call.name, hidden.path), call.name);
     } catch (error) {
-      warner.warnSeldom(unsharedWarning(call.name, error), call.name);
+      warner.warnThrottled(unsharedWarning(call.name, error), call.name);
     }
     return result;
   }
@@ -282,8 +282,8 @@ export class RunOnce {
   }
 
   async #untilAnswer(peek: number, check: FreshnessCheck): Promise<void> {
-    const { life, runtime } = this.#context;
-    for (let step = 0; step < answerWait.steps && life.state !== 'closed'; step++) {
+    const { lifecycle, runtime } = this.#context;
+    for (let step = 0; step < answerWait.steps && lifecycle.state !== 'closed'; step++) {
       const isAnswered = await wait({ runtime, ms: answerWait.stepMs }, (resolve) => {
         this.#peeks.set(peek, () => resolve(true));
         return () => this.#peeks.delete(peek);

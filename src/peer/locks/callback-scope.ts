@@ -6,7 +6,7 @@
 import type { Lock } from '../api/lock.ts';
 import { describeNames, describeValue, messageOf } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import { refuse } from '../options/checks.ts';
+import { throwInvalid } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { isCausedByAbort } from './caused-by-abort.ts';
@@ -84,7 +84,7 @@ export class CallbackScope {
         else this.onLateFailure(lock, error, end);
       };
       // Skip the callback: the peer has closed since the grant, so the lock may have a new holder.
-      if (end !== undefined && this.#context.life.state !== 'open') return;
+      if (end !== undefined && this.#context.lifecycle.state !== 'open') return;
       this.work(lock, () => callback(lock)).then(onSuccess, onFailure);
     });
   }
@@ -149,7 +149,7 @@ export class CallbackScope {
 
   #locksIn(holding: unknown): readonly Grant[] {
     if (!Array.isArray(holding)) {
-      return refuse('acquire', 'the "holding" option must be an array of locks', holding);
+      return throwInvalid('acquire', 'the "holding" option must be an array of locks', holding);
     }
     return holding.map((lock: unknown) => {
       if (lock instanceof HeldLock && lock.grant.owner.context === this.#context) return lock.grant;

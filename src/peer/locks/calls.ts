@@ -109,7 +109,7 @@ export class Calls implements CoreCallHandler {
    * earlier, and calls from work that holds a lock.
    */
   admits(request?: ClaimRequest): boolean {
-    const { state } = this.#context.life;
+    const { state } = this.#context.lifecycle;
     if (state !== 'draining') return state === 'open';
     return Boolean(request?.hasWaited || request?.outer?.length || this.scope.around().length);
   }
@@ -122,7 +122,7 @@ export class Calls implements CoreCallHandler {
     if (meter === undefined && !isTraced(acquiring)) return this.#awaitOutcome(request, nullIfBusy);
     const answer = () => this.#awaitOutcome(request, nullIfBusy);
     // A call that makes several claims in sequence is measured only once.
-    const isMeasured = meter !== undefined && !request.hasWaited && !request.isCampaign;
+    const isMeasured = meter !== undefined && !request.hasWaited && !request.isBackground;
     const call = isMeasured ? () => meter.measure(answer) : answer;
     if (!isTraced(acquiring)) return call();
     const mode = request.semaphore === undefined ? modeOfAll(request.resources) : 'exclusive';
@@ -132,12 +132,12 @@ export class Calls implements CoreCallHandler {
 
   /** Awaits the outcome. Errors are created after an `await`, so their stack shows the caller. */
   async #awaitOutcome(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
-    const { core, life, mesh, runtime } = this.#context;
+    const { core, lifecycle, mesh, runtime } = this.#context;
     const isAllowed = this.admits(request);
     // Only the simulator pauses here, to explore different call orders.
     const pause = runtime.watcher?.onAsk?.({ isRefused: !isAllowed });
     if (pause !== undefined) await pause;
-    if (!isAllowed) throw life.closedError(`Cannot acquire ${describeRequest(request)}`);
+    if (!isAllowed) throw lifecycle.closedError(`Cannot acquire ${describeRequest(request)}`);
     const answer = await this.#dispatch(request);
     // The holder may block the event loop, so the grant must be announced first (rule 5.11).
     const { announced } = core.driver;
@@ -167,9 +167,10 @@ export class Calls implements CoreCallHandler {
 
   /** Makes a follow-up claim for an accepted call. Rejects if the peer has closed. */
   claimForAcceptedCall(request: ClaimRequest): Promise<Outcome> {
-    const { life } = this.#context;
-    if (life.state === 'open' || life.state === 'draining') return this.#dispatch(request);
-    return Promise.reject(life.failure ?? life.closedError('Cannot acquire'));
+    const { lifecycle } = this.#context;
+    if (lifecycle.state === 'open' || lifecycle.state === 'draining')
+      return this.#dispatch(request);
+    return Promise.reject(lifecycle.failure ?? lifecycle.closedError('Cannot acquire'));
   }
 
   /** Starts a call and awaits it. It avoids `wait`, which is too slow for this hot path. */

@@ -75,7 +75,7 @@ export class Drain {
     this.#end.abort(null);
     for (const grant of [...held.values()]) {
       // Abort the holder's signal first: the holder must stop before the next one may start.
-      grant.end(context.life.closedError(`Cannot keep ${describeNames(grant.names)}`));
+      grant.end(context.lifecycle.closedError(`Cannot keep ${describeNames(grant.names)}`));
       // Do not release a lock kept for `remember`. The voters then keep it for one more lease.
       if (!grant.isKeptAfterWork) this.#grants.releaseAfterWork(grant);
     }

@@ -17,9 +17,9 @@ import {
   type RawOptions,
   type RecordKind,
   recordOf,
-  refuse,
   requireWork,
   signalOf,
+  throwInvalid,
 } from '../options/checks.ts';
 import type { HeldByCaller } from '../runtime/reentrancy.ts';
 
@@ -51,7 +51,7 @@ export interface ClaimRequest {
    * Whether an election or a schedule made this claim. It may wait indefinitely, so metrics exclude
    * its wait.
    */
-  readonly isCampaign?: true;
+  readonly isBackground?: true;
   /** The name to show in the lock and its errors. Set only for jobs and `runOnce`. */
   readonly shownAs?: string;
   /** The value that observers see while the holder is the leader. Set only for elections. */
@@ -142,7 +142,7 @@ export function tryRequestOf(request: unknown, options: unknown): ClaimRequest {
  */
 export function webLocksRequestOf(name: unknown, options: unknown): WebLocksRequest {
   const raw = options ?? {};
-  if (!isRecord(raw)) return refuse(act, 'options must be an object', options);
+  if (!isRecord(raw)) return throwInvalid(act, 'options must be an object', options);
   const ifAvailable = Boolean(raw.ifAvailable);
   const timeoutMs = timeoutOf(raw.timeout);
   const claim = claimOf(nameOf(name), raw, ifAvailable ? 0 : timeoutMs);
@@ -175,7 +175,7 @@ function withoutMode(options: unknown): unknown {
   if (!isRecord(options) || !('mode' in options)) return options;
   const { mode, ...others } = options;
   if (mode === undefined) return others;
-  return refuse(act, 'the "mode" option must be omitted for a semaphore', mode);
+  return throwInvalid(act, 'the "mode" option must be omitted for a semaphore', mode);
 }
 
 /** Builds a permit request. A semaphore with only one permit is requested as a plain lock. */
@@ -240,10 +240,10 @@ export function modeOfAll(resources: readonly Resource[]): Mode {
 
 function alternativesOf(requests: unknown, raw: RawOptions, timeoutMs: number): ClaimRequest {
   if (!Array.isArray(requests)) {
-    return refuse(act, 'the lock names must be an array', requests);
+    return throwInvalid(act, 'the lock names must be an array', requests);
   }
   if (requests.length < 1 || requests.length > alternativesMax) {
-    return refuse(
+    return throwInvalid(
       act,
       `the array must contain 1 to ${alternativesMax} lock names`,
       requests.length,
@@ -269,7 +269,7 @@ function resourcesOf(request: unknown, mode: Mode): readonly Resource[] {
   if (!Array.isArray(request)) return [resourceOf(request, mode)];
   const { length } = request;
   const range = `a request must contain 1 to ${namesMax} names`;
-  if (length < 1) return refuse(act, range, length);
+  if (length < 1) return throwInvalid(act, range, length);
   if (length > namesMax) {
     throw new TypeError(`Cannot acquire: ${range}, received ${length}. ${tooManyNamesFix}`);
   }
@@ -296,7 +296,7 @@ function resourceOf(item: unknown, mode: Mode): Resource {
 
 function modeOf(mode: unknown): Mode {
   if (mode === 'exclusive' || mode === 'shared') return mode;
-  return refuse(act, "mode must be 'exclusive' or 'shared'", mode);
+  return throwInvalid(act, "mode must be 'exclusive' or 'shared'", mode);
 }
 
 function timeoutOf(timeout: unknown): number {
@@ -306,7 +306,7 @@ function timeoutOf(timeout: unknown): number {
 export function maxHoldOf(maxHold: unknown, action: string = act): number {
   if (maxHold === undefined) return Number.POSITIVE_INFINITY;
   if (isMs(maxHold) && maxHold > 0) return wholeMs(maxHold);
-  return refuse(action, 'maxHold must be a positive number of milliseconds', maxHold);
+  return throwInvalid(action, 'maxHold must be a positive number of milliseconds', maxHold);
 }
 
 /** Rounds up to whole milliseconds, as the core requires. Very large values become Infinity. */

@@ -47,7 +47,7 @@ export function watchNested(
     const isOwn = !isAny && nameHeldBy([grant], resources) !== undefined;
     const wanted = describeRequest(request);
     const warning = nestedWarning({ wanted, held: grant.names, inner, outer, isOwn });
-    warner.warnSeldom(warning, `${inner} ${outer}`);
+    warner.warnThrottled(warning, `${inner} ${outer}`);
   };
   const checkAfter = (ms: number, grantCount = call.handler.grantCount): void => {
     const check = (): void => {

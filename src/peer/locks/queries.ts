@@ -8,7 +8,7 @@ import type { RoundInfo } from '../../protocol/model/message.ts';
 import type { Looked } from '../../protocol/model/output.ts';
 import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/web-locks.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
-import { lockName, nameOf, optionsOf, refuse } from '../options/checks.ts';
+import { lockName, nameOf, optionsOf, throwInvalid } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
 import type { Calls } from './calls.ts';
 
@@ -34,8 +34,8 @@ export class Queries {
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
     const { name, scope = this.#context.options.queryScope } = queryOptionsOf(options);
     if (scope === 'local') return this.#local(name);
-    const { life } = this.#context;
-    if (life.state !== 'open') throw life.closedError('Cannot query');
+    const { lifecycle } = this.#context;
+    if (lifecycle.state !== 'open') throw lifecycle.closedError('Cannot query');
     return this.#snapshotOf(await this.#enqueue(name), name);
   }
 
@@ -157,7 +157,7 @@ function queryOptionsOf(options: unknown): {
 } {
   const { name, scope } = optionsOf(options, act, ['name', 'scope']);
   if (scope !== undefined && scope !== 'local' && scope !== 'mesh')
-    return refuse(act, `the "scope" option must be 'local' or 'mesh'`, scope);
+    return throwInvalid(act, `the "scope" option must be 'local' or 'mesh'`, scope);
   return { name: name === undefined ? null : nameOf(name, { ...lockName, act }), scope };
 }
 

@@ -49,20 +49,21 @@ const plainMax = 128;
 export const byteOrderMark = '\uFEFF';
 
 /** @throws `TypeError` always */
-export function refuse(act: string, what: string, received: unknown): never {
+export function throwInvalid(act: string, what: string, received: unknown): never {
   throw new TypeError(`Cannot ${act}: ${what}, received ${describeValue(received)}`);
 }
 
 export function nameOf(name: unknown, { act, what, bytesMax }: NameKind = lockName): string {
-  if (typeof name !== 'string') return refuse(act, `${what} must be a string`, name);
+  if (typeof name !== 'string') return throwInvalid(act, `${what} must be a string`, name);
   if (isPlain(name)) return name;
   const bytes = Buffer.byteLength(name);
   if (bytes < 1 || bytes > bytesMax) {
-    return refuse(act, `${what} must be 1 to ${bytesMax} bytes in UTF-8`, bytes);
+    return throwInvalid(act, `${what} must be 1 to ${bytesMax} bytes in UTF-8`, bytes);
   }
-  if (!name.isWellFormed()) return refuse(act, `${what} must not contain lone surrogates`, name);
+  if (!name.isWellFormed())
+    return throwInvalid(act, `${what} must not contain lone surrogates`, name);
   if (!name.startsWith(byteOrderMark)) return name;
-  return refuse(act, `${what} must not begin with a byte order mark`, name);
+  return throwInvalid(act, `${what} must not begin with a byte order mark`, name);
 }
 
 /** Like `recordOf`, but the options may be absent. */
@@ -73,12 +74,12 @@ export function optionsOf(options: unknown, act: string, known: readonly string[
 /** Requires an object without unknown keys. */
 export function recordOf(value: unknown, kind: RecordKind): RawOptions {
   const { act, known, what = 'options' } = kind;
-  if (!isRecord(value)) return refuse(act, `${what} must be an object`, value);
-  for (const name of Object.keys(value)) if (!known.includes(name)) refuseKey(name, kind);
+  if (!isRecord(value)) return throwInvalid(act, `${what} must be an object`, value);
+  for (const name of Object.keys(value)) if (!known.includes(name)) throwUnknownKey(name, kind);
   return value;
 }
 
-function refuseKey(name: string, { act, known, options, what }: RecordKind): never {
+function throwUnknownKey(name: string, { act, known, options, what }: RecordKind): never {
   const meant = suggestOption(name, known);
   const hint = options?.includes(name) ? ' Move it to the options argument.' : meant;
   const shown = describeValue(name);
@@ -117,7 +118,7 @@ export function callbackOf<Granted, T>(
 ): { readonly options: unknown; readonly callback: (granted: Granted) => T } {
   const [options, callback] = second === undefined ? [undefined, first] : [first, second];
   if (isCallback<Granted, T>(callback)) return { options, callback };
-  return refuse('acquire', 'the last argument must be a function', callback);
+  return throwInvalid('acquire', 'the last argument must be a function', callback);
 }
 
 function isCallback<Granted, T>(value: unknown): value is (granted: Granted) => T {
@@ -125,13 +126,13 @@ function isCallback<Granted, T>(value: unknown): value is (granted: Granted) => 
 }
 
 export function requireWork(work: unknown, act: string): void {
-  if (typeof work !== 'function') refuse(act, 'the "work" argument must be a function', work);
+  if (typeof work !== 'function') throwInvalid(act, 'the "work" argument must be a function', work);
 }
 
 export function flagOf(flag: unknown, option: string, act: string): boolean {
   return typeof flag === 'boolean'
     ? flag
-    : refuse(act, `the "${option}" option must be true or false`, flag);
+    : throwInvalid(act, `the "${option}" option must be true or false`, flag);
 }
 
 /** Returns whether `value` is a valid duration. `Infinity` is valid, but `NaN` is not. */
@@ -142,12 +143,12 @@ export function isMs(value: unknown): value is number {
 export function msOf(ms: unknown, option: string, act: string): number {
   return isMs(ms)
     ? ms
-    : refuse(act, `the "${option}" option must be a non-negative number of milliseconds`, ms);
+    : throwInvalid(act, `the "${option}" option must be a non-negative number of milliseconds`, ms);
 }
 
 export function signalOf(signal: unknown, act: string): AbortSignal | undefined {
   if (signal === undefined || isAbortSignal(signal)) return signal;
-  return refuse(act, 'the "signal" option must be an AbortSignal', signal);
+  return throwInvalid(act, 'the "signal" option must be an AbortSignal', signal);
 }
 
 /** Returns the signal from an options object in which `signal` is the only valid key. */
@@ -175,14 +176,14 @@ function isPlain(name: string): boolean {
 export const idWanted = '1 to 64 characters from A-Z a-z 0-9 _ . -';
 
 /** @throws {ConfigError} always */
-export function refuseOption(field: string, wanted: string, received: string): never {
+export function throwInvalidOption(field: string, wanted: string, received: string): never {
   const message = `Cannot create peer: ${field} must be ${wanted}, received ${received}`;
   throw new ConfigError(message, { field });
 }
 
 /** Requires an object without unknown keys. */
 export function optionGroupOf(field: string, value: unknown, known: readonly string[]): RawOptions {
-  if (!isRecord(value)) return refuseOption(field, 'an object', describeValue(value));
+  if (!isRecord(value)) return throwInvalidOption(field, 'an object', describeValue(value));
   for (const name of Object.keys(value)) {
     if (!known.includes(name)) throw unknownOption(field, name, known);
   }
@@ -199,14 +200,14 @@ export function numberOf(
   if (isNumber && (bounds.whole !== true || Number.isInteger(value))) return value;
   const kind = bounds.whole === true ? 'an integer' : 'a number';
   const range = `from ${formatNumber(bounds.min)} to ${formatNumber(bounds.max)}`;
-  return refuseOption(field, `${kind} ${range}`, describeValue(value));
+  return throwInvalidOption(field, `${kind} ${range}`, describeValue(value));
 }
 
 /** Requires a boolean. An omitted option is `false`. */
 export function booleanOf(field: string, value: unknown = false): boolean {
   return typeof value === 'boolean'
     ? value
-    : refuseOption(field, 'true or false', describeValue(value));
+    : throwInvalidOption(field, 'true or false', describeValue(value));
 }
 
 function unknownOption(field: string, name: string, known: readonly string[]): ConfigError {

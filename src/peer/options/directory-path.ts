@@ -3,7 +3,7 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { describeValue, messageOf } from '../api/words.ts';
-import { refuseOption } from './checks.ts';
+import { throwInvalidOption } from './checks.ts';
 
 /** Returns whether `text` looks like a directory path on any operating system. */
 export function isDirectoryPath(text: string): boolean {
@@ -17,12 +17,12 @@ export function isDirectoryPath(text: string): boolean {
 export function directoryPathOf(text: string): string {
   if (process.platform !== 'win32' && !/^~?\//.test(text)) {
     const wanted = 'a POSIX path that starts with / or ~/ (such as ~/.billing-locks)';
-    refuseOption('discover', wanted, `the Windows path ${describeValue(text)}`);
+    throwInvalidOption('discover', wanted, `the Windows path ${describeValue(text)}`);
   }
   const path = text.replace(/^~/, () => homeFor(text));
   if (!isFullyQualified(path)) {
     const wanted = 'a path that starts with a drive letter or ~/ (such as ~/.billing-locks)';
-    refuseOption(
+    throwInvalidOption(
       'discover',
       wanted,
       `${describeValue(text)}. On Windows, this path is resolved against the current drive, so ` +
@@ -38,7 +38,7 @@ export function directoryPathOf(text: string): string {
     `The first stray character is ${describeValue(stray)}. Check for invisible characters, a ` +
     'trailing comment, or a space after a directory name. If the path comes from an env file, ' +
     'save that file with LF line endings';
-  return refuseOption('discover', wanted, `${describeValue(path)}. ${fix}`);
+  return throwInvalidOption('discover', wanted, `${describeValue(path)}. ${fix}`);
 }
 
 /**
@@ -63,5 +63,5 @@ function homeFor(text: string): string {
   const fix =
     `Cannot expand ~ because the home directory is ${found}. To fix this, either set ` +
     `${variable} to an absolute path or replace ~ with the full path`;
-  return refuseOption('discover', 'an absolute path', `${describeValue(text)}. ${fix}`);
+  return throwInvalidOption('discover', 'an absolute path', `${describeValue(text)}. ${fix}`);
 }

@@ -7,7 +7,7 @@ import { ConfigError } from '../api/errors.ts';
 import type { ListenAddress, ListenServer, TlsOptions } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
 import { isRecord } from '../codec/shapes.ts';
-import { numberOf, optionGroupOf, type RawOptions, refuseOption } from './checks.ts';
+import { numberOf, optionGroupOf, type RawOptions, throwInvalidOption } from './checks.ts';
 import { isPlaceholder } from './placeholder.ts';
 
 /** An HTTP server that the application creates, starts and closes. */
@@ -47,11 +47,11 @@ export function listenOf(value: unknown): ResolvedListen | null {
 
 function onServer(listen: RawOptions): SharedServer {
   if (listen.port !== undefined || listen.host !== undefined) {
-    return refuseOption('listen', 'either an address (host, port) or a server', 'both');
+    return throwInvalidOption('listen', 'either an address (host, port) or a server', 'both');
   }
   const { server } = listen;
   if (!isServer(server))
-    return refuseOption('listen.server', 'an HTTP server', describeValue(server));
+    return throwInvalidOption('listen.server', 'an HTTP server', describeValue(server));
   const path = listen.path ?? '/';
   if (typeof path === 'string' && isPath(path)) return { server, path };
   const message =
@@ -80,7 +80,7 @@ export function tlsOf(value: unknown): TlsOptions | null {
 function caCertificatesOf(value: unknown): readonly (string | Buffer)[] {
   if (!Array.isArray(value)) return [pemOf('tls.ca', value)];
   if (value.length === 0)
-    return refuseOption('tls.ca', 'one or more certificates', 'an empty array');
+    return throwInvalidOption('tls.ca', 'one or more certificates', 'an empty array');
   return value.map((item, index) => pemOf(`tls.ca[${index}]`, item));
 }
 
@@ -90,7 +90,7 @@ function pemOf(field: string, value: unknown): string | Buffer {
   if (Buffer.isBuffer(value) && value.includes('-----BEGIN ')) return value;
   const isText = typeof value === 'string' || Buffer.isBuffer(value);
   const received = isText ? 'data that is not in PEM format' : describeValue(value);
-  return refuseOption(field, 'a string or Buffer in PEM format', received);
+  return throwInvalidOption(field, 'a string or Buffer in PEM format', received);
 }
 
 /** Validates the `secret` option. Errors never include a secret. */
@@ -98,7 +98,7 @@ export function secretsOf(value: unknown): readonly string[] {
   if (value === undefined) return [];
   if (!Array.isArray(value)) return [secretOf('secret', value)];
   if (value.length < 1 || value.length > secretsMax) {
-    return refuseOption(
+    return throwInvalidOption(
       'secret',
       `a string or an array of 1 to ${secretsMax} strings`,
       `an array of length ${value.length}`,
@@ -106,20 +106,20 @@ export function secretsOf(value: unknown): readonly string[] {
   }
   const secrets = value.map((item, index) => secretOf(`secret[${index}]`, item));
   if (new Set(secrets).size === secrets.length) return secrets;
-  return refuseOption('secret', 'an array without duplicates', 'the same secret twice');
+  return throwInvalidOption('secret', 'an array without duplicates', 'the same secret twice');
 }
 
 function secretOf(field: string, value: unknown): string {
   const wanted = `a string of ${secretLengthMin} to ${secretLengthMax} characters`;
-  if (typeof value !== 'string') return refuseOption(field, wanted, describeValue(value));
+  if (typeof value !== 'string') return throwInvalidOption(field, wanted, describeValue(value));
   if (value.length < secretLengthMin || value.length > secretLengthMax) {
-    return refuseOption(field, wanted, `a string of length ${value.length}`);
+    return throwInvalidOption(field, wanted, `a string of length ${value.length}`);
   }
   if (!isPlaceholder(value)) return value;
   const received =
     'a placeholder (such as undefined, <no value> or $NAME). Generate a secret with: npx ' +
     'lockmesh keygen';
-  return refuseOption(field, 'a real secret', received);
+  return throwInvalidOption(field, 'a real secret', received);
 }
 
 /**

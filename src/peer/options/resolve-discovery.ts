@@ -12,7 +12,7 @@ import type { PeerId } from '../../protocol/model/ids.ts';
 import { ConfigError } from '../api/errors.ts';
 import type { ListAddresses } from '../api/options.ts';
 import { describeValue } from '../api/words.ts';
-import { numberOf, type RawOptions, refuseOption } from './checks.ts';
+import { numberOf, type RawOptions, throwInvalidOption } from './checks.ts';
 import { directoryPathOf, isDirectoryPath } from './directory-path.ts';
 import { parseAddress } from './ip-addresses.ts';
 import { listenOf, type ResolvedListen } from './resolve-access.ts';
@@ -93,10 +93,14 @@ export function discoveryOf(
   const source = sourceOf(raw.discover);
   for (const [name, why] of Object.entries(excluded)) {
     if (raw[name] === undefined) continue;
-    refuseOption(name, 'omitted when "discover" is set', `${describeValue(raw[name])}. ${why}`);
+    throwInvalidOption(
+      name,
+      'omitted when "discover" is set',
+      `${describeValue(raw[name])}. ${why}`,
+    );
   }
   if (raw.members === false)
-    refuseOption('members', 'true or omitted when "discover" is set', 'false');
+    throwInvalidOption('members', 'true or omitted when "discover" is set', 'false');
   const { defaultMs, platform } = kinds[source.kind];
   const delay = raw.discoveryDelay ?? defaultMs;
   const delayMs = Math.ceil(numberOf('discoveryDelay', delay, { min: 0, max: 3_600_000 }));
@@ -121,11 +125,11 @@ function advertiseOf(value: unknown, source: Source): string | undefined {
     const hint =
       'Use the address that discovery lists for this instance, such as 10.0.0.1:7400 or ' +
       '[fd00::1]:7400';
-    return refuseOption('advertise', 'an IP address and port', `${received}. ${hint}`);
+    return throwInvalidOption('advertise', 'an IP address and port', `${received}. ${hint}`);
   }
   if (source.kind === 'function' || address.endsWith(`:${source.port}`)) return address;
   const wanted = `an address with the same port as the "discover" option (${source.port})`;
-  return refuseOption(
+  return throwInvalidOption(
     'advertise',
     wanted,
     `${received}. To advertise a different port, set the "discover" option to a function that ` +
@@ -150,14 +154,18 @@ export function sourceOf(value: unknown): Source {
   if (isIP(name) !== 0) {
     const wanted = 'a DNS name that resolves to all instances';
     const hint = 'To use fixed IP addresses, pass a function that returns them';
-    return refuseOption('discover', wanted, `${describeValue(value)}. ${hint}`);
+    return throwInvalidOption('discover', wanted, `${describeValue(value)}. ${hint}`);
   }
   if (port >= 1 && port <= 65_535) return { kind: 'name', name: name.toLowerCase(), port };
   const hint =
     'Use one of the following: a DNS name and port (billing-peers:7400), an absolute directory ' +
     'path (~/.billing-locks), a Kubernetes selector and port (kubernetes:app=billing:7400), or a ' +
     'function that returns addresses';
-  return refuseOption('discover', 'a valid discovery source', `${describeValue(value)}. ${hint}`);
+  return throwInvalidOption(
+    'discover',
+    'a valid discovery source',
+    `${describeValue(value)}. ${hint}`,
+  );
 }
 
 /**
@@ -170,7 +178,7 @@ function podsOf(text: string): KubernetesSource {
   const port = Number(digits);
   if (selector !== '' && port >= 1 && port <= 65_535) return { kind: 'kubernetes', selector, port };
   const wanted = 'a label selector and a port, in the form kubernetes:app=billing:7400';
-  return refuseOption('discover', wanted, describeAddress(text));
+  return throwInvalidOption('discover', wanted, describeAddress(text));
 }
 
 function isFunction(value: unknown): value is ListAddresses {
@@ -186,7 +194,7 @@ export function describeSource(source: Source): string {
 
 function zoneOf(value: unknown): string {
   if (typeof value === 'string' && value.length >= 1 && value.length <= 256) return value;
-  return refuseOption('zone', 'a string of 1 to 256 characters', describeValue(value));
+  return throwInvalidOption('zone', 'a string of 1 to 256 characters', describeValue(value));
 }
 
 /**
@@ -214,7 +222,7 @@ export function resolveDiscoveryListen(source: Source, raw: RawOptions): Resolve
   if (source.kind === 'function' || listen.port === source.port) return listen;
   // With `advertise`, NAT or a port mapping may forward the advertised port to `listen.port`.
   if (raw.advertise !== undefined) return listen;
-  return refuseOption(
+  return throwInvalidOption(
     'listen.port',
     `the same as the port in the "discover" option (${source.port})`,
     String(listen.port),

@@ -5,7 +5,7 @@
 import { isPeerId, type PeerId } from '../../protocol/model/ids.ts';
 import type { MeshOptions } from '../../protocol/model/options.ts';
 import { describeValue } from '../api/words.ts';
-import { booleanOf, idWanted, numberOf, type RawOptions, refuseOption } from './checks.ts';
+import { booleanOf, idWanted, numberOf, type RawOptions, throwInvalidOption } from './checks.ts';
 
 /** The options that must be equal on all peers. The handshake compares them. */
 export interface MeshFingerprint extends MeshOptions {
@@ -27,7 +27,7 @@ export function meshOf(raw: RawOptions, voters: readonly PeerId[]): MeshFingerpr
     maxClockDrift: numberOf('maxClockDrift', drift, { min: 0, max: 0.2 }),
     members: booleanOf('members', raw.members),
     // Mesh names follow the rules for ids, so they look the same in every log and on the wire.
-    name: isPeerId(name) ? name : refuseOption('mesh', idWanted, describeValue(name)),
+    name: isPeerId(name) ? name : throwInvalidOption('mesh', idWanted, describeValue(name)),
     quorum: quorumOf(raw, replicas),
     replicas,
     voters,
@@ -39,7 +39,7 @@ function replicasOf({ replicas }: RawOptions, voterCount: number): number {
   const isOdd = typeof replicas === 'number' && Number.isInteger(replicas) && replicas % 2 === 1;
   if (isOdd && replicas >= 1 && replicas <= voterCount) return replicas;
   const wanted = `a positive odd number no greater than the number of voters (${voterCount})`;
-  return refuseOption('replicas', wanted, describeValue(replicas));
+  return throwInvalidOption('replicas', wanted, describeValue(replicas));
 }
 
 function quorumOf(raw: RawOptions, voterCount: number): number {
@@ -56,7 +56,7 @@ function quorumOf(raw: RawOptions, voterCount: number): number {
       ? `for a mesh with ${countOf(voterCount)}`
       : `when "replicas" is ${voterCount}`;
   const wanted = `'majority', 'unanimous' or ${numbers} ${scope}`;
-  return refuseOption('quorum', wanted, describeValue(quorum));
+  return throwInvalidOption('quorum', wanted, describeValue(quorum));
 }
 
 function countOf(voters: number): string {

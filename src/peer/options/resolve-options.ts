@@ -20,7 +20,7 @@ import {
   numberOf,
   optionGroupOf,
   type RawOptions,
-  refuseOption,
+  throwInvalidOption,
 } from './checks.ts';
 import { withWorkerFix } from './cluster-worker.ts';
 import { limitsOf, type ResolvedLimits } from './limits.ts';
@@ -187,14 +187,14 @@ function idOf(raw: RawOptions): PeerId {
     throw new ConfigError(message, { field: 'id' });
   }
   const id = raw.id ?? defaultId;
-  return isPeerId(id) ? id : refuseOption('id', idWanted, describeValue(id));
+  return isPeerId(id) ? id : throwInvalidOption('id', idWanted, describeValue(id));
 }
 
 /** Returns each voter's URL, sorted by id. The URL is `''` if no peer dials that voter. */
 function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   if (raw.voters === undefined) return new Map([[id, '']]);
   if (!isRecord(raw.voters)) {
-    return refuseOption(
+    return throwInvalidOption(
       'voters',
       'an object that maps voter ids to URLs',
       describeValue(raw.voters),
@@ -202,7 +202,7 @@ function votersOf(raw: RawOptions, id: PeerId): ReadonlyMap<PeerId, string> {
   }
   const entries = Object.entries(raw.voters).sort(([one], [other]) => (one < other ? -1 : 1));
   if (entries.length < 1 || entries.length > votersMax) {
-    return refuseOption(
+    return throwInvalidOption(
       'voters',
       `an object with 1 to ${votersMax} entries`,
       `${entries.length} entries`,
@@ -230,7 +230,7 @@ function requireDistinct(urls: ReadonlyMap<PeerId, string>): void {
     const other = seen.get(key);
     if (other !== undefined && key !== '') {
       const received = withWorkerFix(describeUrl(url));
-      refuseOption(`voters.${voter}`, `different from voters.${other}`, received);
+      throwInvalidOption(`voters.${voter}`, `different from voters.${other}`, received);
     }
     seen.set(key, voter);
   }
@@ -241,7 +241,7 @@ function prepareTimeoutOf(raw: RawOptions, leaseMs: number): number {
   const bounds = { min: 10, max: 1_800_000, whole: true };
   const ms = numberOf('prepareTimeout', raw.prepareTimeout ?? fallback, bounds);
   if (leaseMs > 2 * ms) return ms;
-  return refuseOption('lease', `more than twice prepareTimeout (${ms})`, String(leaseMs));
+  return throwInvalidOption('lease', `more than twice prepareTimeout (${ms})`, String(leaseMs));
 }
 
 function maxClockAheadOf(raw: RawOptions): number {
@@ -251,14 +251,14 @@ function maxClockAheadOf(raw: RawOptions): number {
 
 function queryScopeOf({ queryScope = 'local' }: RawOptions): QueryScope {
   if (queryScope === 'local' || queryScope === 'mesh') return queryScope;
-  return refuseOption('queryScope', "'local' or 'mesh'", describeValue(queryScope));
+  return throwInvalidOption('queryScope', "'local' or 'mesh'", describeValue(queryScope));
 }
 
 function stateFileOf({ stateFile: path }: RawOptions): string | null {
   if (path === undefined) return null;
   // Resolve the path now, because the program may change its working directory.
   if (typeof path === 'string' && path !== '') return resolve(path);
-  return refuseOption('stateFile', 'a file path', describeValue(path));
+  return throwInvalidOption('stateFile', 'a file path', describeValue(path));
 }
 
 function loggerOf({ logger }: RawOptions): Logger | false | null {
@@ -266,7 +266,7 @@ function loggerOf({ logger }: RawOptions): Logger | false | null {
   if (isRecord(logger) && isWinston(logger)) return fromWinston(logger);
   if (logger === false || isLogger(logger)) return logger;
   const wanted = 'false or a logger object (with debug, info, warn and error methods)';
-  return refuseOption('logger', wanted, describeValue(logger));
+  return throwInvalidOption('logger', wanted, describeValue(logger));
 }
 
 function isLogger(value: unknown): value is Logger {
@@ -278,7 +278,7 @@ function traceOf({ trace }: RawOptions): ResolvedOptions['trace'] {
   if (trace === undefined) return null;
   if (isListener(trace) || trace instanceof Writable) return trace;
   if (typeof trace === 'string' && trace !== '') return trace;
-  return refuseOption('trace', 'a file path, a stream or a function', describeValue(trace));
+  return throwInvalidOption('trace', 'a file path, a stream or a function', describeValue(trace));
 }
 
 function isListener(value: unknown): value is TraceListener {
@@ -312,7 +312,7 @@ function requireSchemes(urls: ReadonlyMap<PeerId, string>, tls: TlsOptions | nul
   if (tls === null) return;
   for (const [voter, url] of urls) {
     if (url !== '' && new URL(url).protocol !== 'wss:') {
-      refuseOption(`voters.${voter}`, 'a wss:// URL when tls is set', describeUrl(url));
+      throwInvalidOption(`voters.${voter}`, 'a wss:// URL when tls is set', describeUrl(url));
     }
   }
 }

@@ -3,17 +3,17 @@
  */
 
 import { describeValue } from '../api/words.ts';
-import { refuseOption } from './checks.ts';
+import { throwInvalidOption } from './checks.ts';
 
 /** Returns the URL with its scheme in lower case. */
 export function voterUrlOf(field: string, value: unknown): string {
   const url = typeof value === 'string' ? value.trim() : '';
   if (isList(url)) {
     const wanted = 'a single URL without backslashes';
-    return refuseOption(field, wanted, describeUrl(value));
+    return throwInvalidOption(field, wanted, describeUrl(value));
   }
   if (isWebSocketUrl(url)) return url.replace(/^wss?/i, (scheme) => scheme.toLowerCase());
-  return refuseOption(field, 'a URL such as ws://10.0.0.1:7400', describeUrl(value));
+  return throwInvalidOption(field, 'a URL such as ws://10.0.0.1:7400', describeUrl(value));
 }
 
 /** Removes the user, password and query from a valid URL, as they may contain proxy credentials. */

@@ -52,7 +52,7 @@ export class RolloutWatch {
   }
 
   /** Called when the state of the mesh or of a voter changes. */
-  onNews(): void {
+  onStateChange(): void {
     const sources = this.#sources();
     if (sources === null) return;
     const { configuration } = sources.state;
@@ -77,15 +77,16 @@ export class RolloutWatch {
   }
 
   #sources(): RolloutSources | null {
-    const { life, mesh, options } = this.#context;
-    const view = life.state === 'closing' || life.state === 'closed' ? null : this.#view();
+    const { lifecycle, mesh, options } = this.#context;
+    const view =
+      lifecycle.state === 'closing' || lifecycle.state === 'closed' ? null : this.#view();
     const history = { wasInForce: this.#wasInForce, removed: this.#removed };
     return view && { id: options.id, view, state: mesh.state, ...history };
   }
 
   #poll(): void {
     this.#timer = undefined;
-    this.onNews();
+    this.onStateChange();
     const status = this.status();
     if (status !== null && status.message !== this.#logged) {
       const { code, waitingFor } = status;

@@ -20,7 +20,7 @@ import type { PeerId } from '../model/ids.ts';
 import type { State } from '../model/message.ts';
 import type { Agreement, BallotRules, Reports } from './agreement.ts';
 import { DesiredConfigurations, type Obstacle } from './desired-configurations.ts';
-import { Start, type StartSnapshot, type StartWait } from './startup-rules.ts';
+import { type StartSnapshot, StartupRules, type StartWait } from './startup-rules.ts';
 
 export interface FixedIdsParts extends NodeParts {
   readonly roles: VoterRoles;
@@ -87,7 +87,7 @@ export class FixedIds {
   readonly #saved: SavedState;
   readonly #parts: FixedIdsParts;
   readonly #desiredConfigs: DesiredConfigurations;
-  readonly #start: Start;
+  readonly #start: StartupRules;
   /** Whether all sessions with entries have acknowledged the current state (rule 16.12). */
   #isDrained = false;
   /** Backoff that delays the next proposal after an abandoned target (rule 16.3). */
@@ -103,7 +103,7 @@ export class FixedIds {
   constructor(parts: FixedIdsParts, desired: Configuration) {
     this.#parts = parts;
     this.#desiredConfigs = new DesiredConfigurations(parts, desired);
-    this.#start = new Start(parts, parts.agreement, this.#desiredConfigs);
+    this.#start = new StartupRules(parts, parts.agreement, this.#desiredConfigs);
     this.#saved = new SavedState(parts.context, this.isInformed ? parts.kept() : null);
   }
 

@@ -69,7 +69,7 @@ const redialMs = 1_500;
 
 const waitForLease: StartWait = { reason: 'lease', peers: [] };
 
-export class Start {
+export class StartupRules {
   data: StartSnapshot;
   readonly #parts: NodeParts;
   readonly #agreement: Agreement;

@@ -121,7 +121,7 @@ export class ToldFirst extends Checker {
     if (peer === null || grant === null || this.#notifiedEarly.has(grant.token)) return;
     // A closing peer aborts and releases all its locks before it waits for its handoff
     // (rule 13.12).
-    if (core.origin !== null && peerParts.get(peer)?.life.state === 'closing') return;
+    if (core.origin !== null && peerParts.get(peer)?.lifecycle.state === 'closing') return;
     // After a long pause, a call to release makes the peer resign first, so the core never receives
     // that release (rule 13.9).
     if (this.#isReleased(claim)) return;

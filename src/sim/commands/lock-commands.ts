@@ -3,7 +3,7 @@
 import type { Arbitrary } from 'fast-check';
 import * as fc from 'fast-check';
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
-import { knownOptions, numberOf, refuse } from '../argument-checks.ts';
+import { knownOptions, numberOf, throwInvalid } from '../argument-checks.ts';
 import type { Sim } from '../scenario/sim.ts';
 import { requireFastCheck } from './fast-check-version.ts';
 import { type LockCommand, type LockSubject, Player, peerSubject } from './lock-player.ts';
@@ -62,10 +62,10 @@ export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockS
   numberOf(act, length, { what: 'length', least: 1, most: 10_000, whole: true });
   numberOf(act, nodes, { what: 'nodes', least: 1, most: 32, whole: true });
   if (!Array.isArray(names) || names.length === 0) {
-    return refuse(act, 'the "names" option must be a non-empty list', names);
+    return throwInvalid(act, 'the "names" option must be a non-empty list', names);
   }
   if (typeof steals !== 'boolean')
-    return refuse(act, 'the "steals" option must be true or false', steals);
+    return throwInvalid(act, 'the "steals" option must be true or false', steals);
   const node = fc.nat(nodes - 1);
   const name = fc.constantFrom(...names);
   const mode = fc.constantFrom<LockMode>('exclusive', 'exclusive', 'shared');

@@ -61,7 +61,8 @@ export interface DrawOptions extends DesiredMesh {
 
 /** @throws `TypeError` that names the invalid option, its value and the expected value */
 function requireDrawOptions(options: unknown): asserts options is DrawOptions {
-  if (typeof options !== 'object' || options === null) refuse('the options', 'an object', options);
+  if (typeof options !== 'object' || options === null)
+    throwInvalid('the options', 'an object', options);
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     const check = checks.find(([known]) => known === name);
@@ -71,7 +72,7 @@ function requireDrawOptions(options: unknown): asserts options is DrawOptions {
     }
     const [, wanted, isValid] = check;
     if (isValid(value)) continue;
-    if (name !== 'strategy') refuse(name, wanted, value);
+    if (name !== 'strategy') throwInvalid(name, wanted, value);
     throw planError(`unknown strategy ${show(value)}. Use ${wanted}`);
   }
 }
@@ -106,7 +107,7 @@ function isKind(value: unknown): boolean {
   );
 }
 
-function refuse(what: string, wanted: string, value: unknown): never {
+function throwInvalid(what: string, wanted: string, value: unknown): never {
   throw planError(`${what} must be ${wanted}, received ${show(value)}`);
 }
 

@@ -1,7 +1,7 @@
 /** Generates random faults for a scenario from its seed. The scenario supplies the workload. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { booleanOf, knownOptions, msOf, refuse } from '../argument-checks.ts';
+import { booleanOf, knownOptions, msOf, throwInvalid } from '../argument-checks.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { nonPartitioningKinds } from './fault-catalogue.ts';
@@ -145,7 +145,7 @@ export function swarm(options: SwarmOptions = {}): Swarm {
   booleanOf(act, guests, 'guests');
   booleanOf(act, requests, 'requests');
   booleanOf(act, resets, 'resets');
-  if (!Array.isArray(kinds)) refuse(act, 'the "kinds" option must be a list', kinds);
+  if (!Array.isArray(kinds)) throwInvalid(act, 'the "kinds" option must be a list', kinds);
   for (const kind of kinds) {
     if (all.includes(kind)) continue;
     throw new TypeError(

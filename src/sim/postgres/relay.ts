@@ -5,7 +5,7 @@
 
 import { messageOf } from '../../peer/api/words.ts';
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
-import { refuse } from '../argument-checks.ts';
+import { throwInvalid } from '../argument-checks.ts';
 import type { RunState } from '../run/run-state.ts';
 import { callReal } from '../scenario/outside.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';
@@ -65,12 +65,12 @@ export class PostgresRelay {
     const act = 'relay PostgreSQL';
     const { host, port, query } = Object(this.#client);
     if (typeof host !== 'string' || !Number.isInteger(port) || typeof query !== 'function')
-      refuse(act, 'pass a connected pg.Client, not a pool or a URL', this.#client);
-    if (host.startsWith('/')) refuse(act, 'the client must use TCP, not a Unix socket', host);
+      throwInvalid(act, 'pass a connected pg.Client, not a pool or a URL', this.#client);
+    if (host.startsWith('/')) throwInvalid(act, 'the client must use TCP, not a Unix socket', host);
     const { tcp } = this.#runState;
     const accept = (end: TcpEnd): void => this.#accept(end);
     if (!tcp.listen({ host, port }, { process: null, accept, createDescriber }))
-      refuse(act, 'call sim.postgres() only once for each address', `${host}:${port}`);
+      throwInvalid(act, 'call sim.postgres() only once for each address', `${host}:${port}`);
     tcp.cleanups.add(() => this.#close());
     // The test's own query must not wait for a row that a held statement has locked.
     this.#runState.beforeReal.add(() => this.#commit({ canHold: false }));

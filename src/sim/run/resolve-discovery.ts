@@ -1,6 +1,6 @@
 /** Validates a simulation's `discovery` option, and applies its defaults. */
 
-import { knownOptions, msOf, numberOf, refuse, wordOf } from '../argument-checks.ts';
+import { knownOptions, msOf, numberOf, throwInvalid, wordOf } from '../argument-checks.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
 import { hostsMax } from '../world/host.ts';
 import type { SimDiscoveryOptions } from './sim-options.ts';
@@ -32,7 +32,7 @@ export function discoveryOf(options: SimDiscoveryOptions): DiscoverySetting {
   }
   const { cache = isExact ? 0 : 30_000, cachePerZone = false, lag = 2_000, reuse = 0 } = options;
   if (typeof cachePerZone !== 'boolean') {
-    refuse(act, 'the cachePerZone option must be true or false', cachePerZone);
+    throwInvalid(act, 'the cachePerZone option must be true or false', cachePerZone);
   }
   const countOf = (what: string, value: unknown): number => {
     return numberOf(act, value, { what, least: 1, most: hostsMax, whole: true });

@@ -2,7 +2,7 @@
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { describeValue } from '../../peer/api/words.ts';
-import { refuse } from '../argument-checks.ts';
+import { throwInvalid } from '../argument-checks.ts';
 import { type Host, urlOf } from '../world/host.ts';
 import { peerOptionsOf } from './resolve-sim.ts';
 import type { SimChangedOptions } from './sim-options.ts';
@@ -39,7 +39,7 @@ export function restartOptionsOf(
 
 function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<string, number> {
   if (!Array.isArray(names) || names.length === 0) {
-    return refuse(act, 'peer.voters must be a non-empty list of ids', names);
+    return throwInvalid(act, 'peer.voters must be a non-empty list of ids', names);
   }
   const ports = new Map<string, number>();
   const ids = hosts.map(({ name }) => name);

@@ -4,7 +4,14 @@ import { resolve } from 'node:path';
 import { types } from 'node:util';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
-import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../argument-checks.ts';
+import {
+  booleanOf,
+  functionOf,
+  knownOptions,
+  msOf,
+  numberOf,
+  throwInvalid,
+} from '../argument-checks.ts';
 import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
 import { parsePlan } from '../deprecated/parse-plan.ts';
 import type { Plan } from '../deprecated/plan.ts';
@@ -122,7 +129,7 @@ const nodeNames: Readonly<Record<keyof SimNodeOptions, true>> = Object.freeze({
  * @throws {ConfigError} for an invalid peer option, as `createPeer` does
  */
 export function resolveSim(options: SimOptions): ResolvedSim {
-  if (options === undefined) refuse(act, 'options must be an object', options);
+  if (options === undefined) throwInvalid(act, 'options must be an object', options);
   knownOptions(act, options, Object.keys(optionNames));
   const { peer = {} } = options;
   const discovery = options.discovery === undefined ? null : discoveryOf(options.discovery);
@@ -275,19 +282,23 @@ export function instanceOf(
 function requireFaultsOfInstances(faults: Swarm | Plan | null, nodes: readonly unknown[]): void {
   if (faults === null) return;
   if (!isSwarm(faults)) {
-    refuse(act, 'with discovery, options.faults must be created by swarm()', faults);
+    throwInvalid(act, 'with discovery, options.faults must be created by swarm()', faults);
   }
   if (faults.guests) {
-    refuse(act, 'with discovery, the "guests" option of swarm() must be false', faults.guests);
+    throwInvalid(
+      act,
+      'with discovery, the "guests" option of swarm() must be false',
+      faults.guests,
+    );
   }
   if (nodes.length > 0) return;
-  refuse(act, 'with swarm(), the "nodes" option must be at least 1', 0);
+  throwInvalid(act, 'with swarm(), the "nodes" option must be at least 1', 0);
 }
 
 /** @throws `TypeError` for an option that the simulator manages */
 export function peerOptionsOf(act: string, own: SimPeerOptions = {}): SimPeerOptions {
   if (typeof own !== 'object' || own === null) {
-    refuse(act, 'the "peer" option must be an object', own);
+    throwInvalid(act, 'the "peer" option must be an object', own);
   }
   const managedOptions = [
     'advertise',
@@ -326,7 +337,8 @@ function countedNodes(count: number): readonly SimNodeOptions[] {
 }
 
 function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimNodeOptions[] {
-  if (!Array.isArray(nodes)) return refuse(act, 'options.nodes must be a number or a list', nodes);
+  if (!Array.isArray(nodes))
+    return throwInvalid(act, 'options.nodes must be a number or a list', nodes);
   const count = { what: 'the number of nodes', least: 1, most: hostsMax };
   numberOf(act, nodes.length, count);
   const all = nodes.map((node: string | SimNodeOptions) => {
@@ -334,11 +346,11 @@ function listedNodes(nodes: readonly (string | SimNodeOptions)[]): readonly SimN
   });
   const known = new Set<string>();
   for (const node of all) {
-    if (node === undefined) refuse(act, 'a node must be an id or an object', node);
+    if (node === undefined) throwInvalid(act, 'a node must be an id or an object', node);
     knownOptions(act, node, Object.keys(nodeNames));
     if (typeof node.id !== 'string' || !/^[a-z][a-z0-9-]{0,31}$/.test(node.id)) {
       const wanted = 'a node id must be 1 to 32 characters (a-z, 0-9, -) and start with a letter';
-      refuse(act, wanted, node.id);
+      throwInvalid(act, wanted, node.id);
     }
     if (node.id === outside) {
       throw new TypeError(
@@ -387,7 +399,7 @@ function latencyOf(network: unknown): Latency {
   if (named !== undefined) return named;
   if (isLatency(network)) return network;
   const names = Object.keys(latencies).join(', ');
-  return refuse(
+  return throwInvalid(
     act,
     `options.network must be a preset (${names}), a number of milliseconds or a distribution`,
     network,
@@ -421,7 +433,7 @@ function seedsOf(seeds: unknown): readonly number[] {
     return Array.from({ length: seeds }, (_, index) => index + 1);
   }
   if (!Array.isArray(seeds) || seeds.length === 0) {
-    return refuse(act, 'options.seeds must be a number or a non-empty list', seeds);
+    return throwInvalid(act, 'options.seeds must be a number or a non-empty list', seeds);
   }
   const most = Number.MAX_SAFE_INTEGER;
   return seeds.map((seed: unknown) => {
@@ -436,18 +448,19 @@ function startOf(time: unknown = wallAtZeroMs): number {
   const ms = types.isDate(time) ? time.getTime() : time;
   if (typeof ms === 'number' && ms >= startRange.least && ms < startRange.end) return ms;
   const wanted = 'options.startTime must be a Date or a timestamp in the years 2025 to 2079';
-  return refuse(act, wanted, types.isDate(time) ? time.toUTCString() : time);
+  return throwInvalid(act, wanted, types.isDate(time) ? time.toUTCString() : time);
 }
 
 function goalsOf(goals: unknown): readonly string[] {
   const isList = Array.isArray(goals) && goals.every((goal) => typeof goal === 'string');
-  return isList ? goals : refuse(act, 'options.goals must be a list of strings', goals);
+  return isList ? goals : throwInvalid(act, 'options.goals must be a list of strings', goals);
 }
 
 function hasChecks(checks: unknown = true): boolean {
   if (typeof checks === 'boolean') return checks;
   return (
-    checks === 'promises' || refuse(act, "options.checks must be true, false or 'promises'", checks)
+    checks === 'promises' ||
+    throwInvalid(act, "options.checks must be true, false or 'promises'", checks)
   );
 }
 

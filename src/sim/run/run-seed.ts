@@ -61,7 +61,7 @@ export interface OneRun {
 const eventsMax = 40;
 
 /** Runs a scenario once. An error from the scenario is returned in `failure`, not thrown. */
-export async function runOnce(setup: RunSetup, scenario: Scenario): Promise<OneRun> {
+export async function runSeed(setup: RunSetup, scenario: Scenario): Promise<OneRun> {
   const { sim, onTask } = setup;
   const runState = new RunState(sim, setup);
   const { kernel } = runState.world;

@@ -5,7 +5,7 @@
  *
  * @param happens must be true for the full list. It is called at most `triesMax` times.
  */
-export async function fewest<Item>(
+export async function shrinkList<Item>(
   items: readonly Item[],
   happens: (items: readonly Item[]) => Promise<boolean>,
   triesMax: number,

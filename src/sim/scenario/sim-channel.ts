@@ -2,7 +2,7 @@
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Connection } from '../../peer/runtime/transport.ts';
-import { functionOf, refuse } from '../argument-checks.ts';
+import { functionOf, throwInvalid } from '../argument-checks.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { Process } from '../world/process.ts';
 
@@ -194,5 +194,5 @@ export function listenOn(
 
 function requireService(act: string, service: unknown): void {
   if (typeof service === 'string' && service !== '') return;
-  refuse(act, 'the service must be a non-empty string', service);
+  throwInvalid(act, 'the service must be a non-empty string', service);
 }

@@ -1,7 +1,14 @@
 /** Implements `sim.deployment`, which adds and removes instances like an orchestrator. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { booleanOf, functionOf, knownOptions, msOf, numberOf, refuse } from '../argument-checks.ts';
+import {
+  booleanOf,
+  functionOf,
+  knownOptions,
+  msOf,
+  numberOf,
+  throwInvalid,
+} from '../argument-checks.ts';
 import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
 import type { RunState } from '../run/run-state.ts';
 import type { SimPeerOptions } from '../run/sim-options.ts';
@@ -347,7 +354,7 @@ export class SimDeployment {
     const { instance } = this.#hostOf(this.#setup.find(act, which));
     const source = this.#runState.options.discovery?.source;
     if (source !== 'dns' && source !== 'kubernetes') {
-      refuse(act, "discovery.source must be 'dns' or 'kubernetes'", source);
+      throwInvalid(act, "discovery.source must be 'dns' or 'kubernetes'", source);
     }
     if (instance !== null) this.#setup.discovery.unlist(instance);
   }

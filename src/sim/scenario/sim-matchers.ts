@@ -1,6 +1,6 @@
 /** Matchers for simulations. They work with vitest's `expect` and with compatible libraries. */
 
-import { refuse } from '../argument-checks.ts';
+import { throwInvalid } from '../argument-checks.ts';
 import type { SimReport } from '../run/run-sim.ts';
 import { SimTimeoutError } from '../run/sim-errors.ts';
 import { Sim } from './sim.ts';
@@ -50,7 +50,7 @@ export interface SimVerdict {
 export const simMatchers = {
   async toConvergeWithin(received: unknown, ms: number): Promise<SimVerdict> {
     if (!(received instanceof Sim))
-      return refuse('run the matcher', 'toConvergeWithin expects a Sim', received);
+      return throwInvalid('run the matcher', 'toConvergeWithin expects a Sim', received);
     try {
       await received.converge(ms);
       return { pass: true, message: () => `The mesh converged within ${ms} ms` };
@@ -62,7 +62,11 @@ export const simMatchers = {
 
   toHaveWitnessed(received: unknown, goal: string): SimVerdict {
     if (!hasWitnessed(received)) {
-      return refuse('run the matcher', 'toHaveWitnessed expects a Sim or a SimReport', received);
+      return throwInvalid(
+        'run the matcher',
+        'toHaveWitnessed expects a Sim or a SimReport',
+        received,
+      );
     }
     const { witnessed } = received;
     const known = witnessed.map((each) => JSON.stringify(each)).join(', ') || 'none';

@@ -3,7 +3,7 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Peer } from '../../peer/api/peer.ts';
-import { functionOf, knownOptions, msOf, refuse } from '../argument-checks.ts';
+import { functionOf, knownOptions, msOf, throwInvalid } from '../argument-checks.ts';
 import { importCopy } from '../guards/module-copies.ts';
 import { currentRun } from '../guards/run-context.ts';
 import type { RunState } from '../run/run-state.ts';
@@ -150,13 +150,17 @@ function packagesOf(options: SimLoadOptions = {}): readonly string[] {
   const { copy = [] } = options;
   const isName = (name: unknown) => typeof name === 'string' && /^(@[^/]+\/)?\w[^/]*$/.test(name);
   if (Array.isArray(copy) && copy.every(isName)) return copy;
-  return refuse('load', `the "copy" option must list package names, such as ['passport']`, copy);
+  return throwInvalid(
+    'load',
+    `the "copy" option must list package names, such as ['passport']`,
+    copy,
+  );
 }
 
 function loadOn(runState: RunState, process: Host['process'], url: string | URL): Promise<unknown> {
   const href = typeof url === 'string' && isAbsolute(url) ? pathToFileURL(url).href : String(url);
   if (!href.startsWith('file:')) {
-    refuse('load', 'the module must be given as an absolute path or a file URL', href);
+    throwInvalid('load', 'the module must be given as an absolute path or a file URL', href);
   }
   const run = process.enter(currentRun);
   if (run === undefined)

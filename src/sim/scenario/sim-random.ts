@@ -1,6 +1,6 @@
 /** Implements `sim.random`, which derives random values for a scenario from the run's seed. */
 
-import { numberOf, refuse } from '../argument-checks.ts';
+import { numberOf, throwInvalid } from '../argument-checks.ts';
 import { Stream } from '../world/random.ts';
 
 const integerBounds = {
@@ -57,7 +57,7 @@ export class SimRandom {
     const at = this.#stream.below(items.length);
     // Do not compare the item with `undefined`, because the list may contain that value.
     for (const item of items.slice(at, at + 1)) return item;
-    return refuse('generate a random value', 'the list must not be empty', items);
+    return throwInvalid('generate a random value', 'the list must not be empty', items);
   }
 
   /** Returns the items in random order. */

@@ -1,7 +1,7 @@
 /** Implements `Sim`, the object through which a scenario controls a simulated mesh. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { functionOf, knownOptions, msOf, refuse } from '../argument-checks.ts';
+import { functionOf, knownOptions, msOf, throwInvalid } from '../argument-checks.ts';
 import type { Shape } from '../faults/fault.ts';
 import { reportEscape } from '../guards/escapes.ts';
 import { currentRun } from '../guards/run-context.ts';
@@ -171,7 +171,7 @@ export class Sim {
       return which === outside ? outside : this.#find(act, which).id;
     });
     if (start === undefined || end === undefined || start === end) {
-      return refuse(act, '"from" and "to" must be different nodes', start);
+      return throwInvalid(act, '"from" and "to" must be different nodes', start);
     }
     const name = `${start}→${end}`;
     const link =
@@ -202,7 +202,7 @@ export class Sim {
     const groups = Array.isArray(how) ? this.#groups(how) : null;
     const shape = typeof how === 'string' ? how : null;
     if (groups === null && shape === null) {
-      return refuse('partition', 'expected a shape or groups of nodes', how);
+      return throwInvalid('partition', 'expected a shape or groups of nodes', how);
     }
     knownOptions('partition', options, ['breaks', 'every', 'for', 'order']);
     const order = this.#order(options.order ?? this.#present.map(({ id }) => id));
@@ -243,7 +243,7 @@ export class Sim {
    * ```
    */
   healOnly(nodes: readonly SimNodeName[]): void {
-    if (!Array.isArray(nodes)) refuse('heal', 'the "nodes" argument must be a list', nodes);
+    if (!Array.isArray(nodes)) throwInvalid('heal', 'the "nodes" argument must be a list', nodes);
     const indices = nodes.map((which) => this.#find('heal', which).index);
     this.#runState.healOnly(this.#runState.hosts.filter((_, index) => indices.includes(index)));
   }
@@ -365,7 +365,7 @@ export class Sim {
    * ```
    */
   sometimes(goal: string, isReached = true): void {
-    if (typeof goal !== 'string') refuse('declare a goal', 'its name must be a string', goal);
+    if (typeof goal !== 'string') throwInvalid('declare a goal', 'its name must be a string', goal);
     this.#runState.goalTracker.note(goal, isReached);
   }
 
@@ -384,7 +384,8 @@ export class Sim {
    */
   async request<Result>(act: () => Result | Promise<Result>, label?: string): Promise<Result> {
     functionOf('call', act, 'the request');
-    if (typeof (label ?? '') !== 'string') refuse('call', 'the label must be a string', label);
+    if (typeof (label ?? '') !== 'string')
+      throwInvalid('call', 'the label must be a string', label);
     const caller = currentRun()?.clock;
     if (!(caller instanceof Process)) return await act();
     if (this.#runState.world.hosts.get(caller.name)?.machine !== caller.machine) {
@@ -522,7 +523,7 @@ export class Sim {
   /** Validates the `order` option, and returns its node indices. */
   #order(order: readonly SimNodeName[]): readonly number[] {
     if (!Array.isArray(order))
-      refuse('partition', 'the "order" option must be a list of nodes', order);
+      throwInvalid('partition', 'the "order" option must be a list of nodes', order);
     const known = new Set<number>();
     for (const which of order) {
       const { index } = this.#find('partition', which);
@@ -541,7 +542,8 @@ export class Sim {
   #groups(groups: readonly (readonly SimNodeName[])[]): readonly (readonly number[])[] {
     const known = new Set<number>();
     const found = groups.map((group) => {
-      if (!Array.isArray(group)) refuse('partition', 'a group must be a list of nodes', group);
+      if (!Array.isArray(group))
+        throwInvalid('partition', 'a group must be a list of nodes', group);
       return group.map((which) => {
         const { index } = this.#find('partition', which);
         if (known.has(index)) {

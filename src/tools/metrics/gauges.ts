@@ -6,8 +6,8 @@ import type { Registry } from 'prom-client';
 import type { Peer } from '../../peer/api/peer.ts';
 import { printableName } from '../../peer/api/printable.ts';
 import type { VoterStatus } from '../../peer/api/status.ts';
-import type { Life } from '../../peer/driver/core-context.ts';
-import type { StandingSingleton } from '../../peer/elections/singleton-worker.ts';
+import type { Lifecycle } from '../../peer/driver/core-context.ts';
+import type { SingletonWorker } from '../../peer/elections/singleton-worker.ts';
 import { listedName } from '../../peer/jobs/records/record-names.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';
 import type { Source } from '../../peer/options/resolve-discovery.ts';
@@ -20,11 +20,11 @@ import type { LockMeter } from './lock-meter.ts';
 
 export interface MeasuredPeer {
   readonly peer: Peer;
-  readonly life: Readonly<Life>;
+  readonly lifecycle: Readonly<Lifecycle>;
   readonly mesh: CurrentMesh;
   readonly source: Source | undefined;
   readonly meter: LockMeter;
-  readonly workers: Iterable<StandingSingleton>;
+  readonly workers: Iterable<SingletonWorker>;
   jobs(): Promise<JobsReport | null>;
 }
 
@@ -138,8 +138,8 @@ const readings: Readonly<Record<string, Reading>> = {
   discovery_failing: {
     help: '1 while this peer cannot read its discovery source.',
     labels: ['source'],
-    read: ({ life, peer, source }) => {
-      if (source === undefined || life.state === 'closed') return [];
+    read: ({ lifecycle, peer, source }) => {
+      if (source === undefined || lifecycle.state === 'closed') return [];
       const hasFailed = peer.status().discovery?.waiting?.code === 'no-list';
       return [[sourceLabels[source.kind], Number(hasFailed)]];
     },
@@ -250,7 +250,7 @@ const readings: Readonly<Record<string, Reading>> = {
   },
 };
 
-function byWorker(measure: (worker: StandingSingleton) => number): Omit<Reading, 'help'> {
+function byWorker(measure: (worker: SingletonWorker) => number): Omit<Reading, 'help'> {
   const read = ({ workers }: MeasuredPeer): Values => {
     const sums = new Map<string, number>();
     for (const worker of workers) {
@@ -286,8 +286,10 @@ function jobGaugeReader(read: (job: JobReport) => Exclude<Values, number>): Read
  * its disconnected voters are not a fault.
  */
 function voterGaugeReader(read: (voters: readonly VoterStatus[]) => Values): Reading['read'] {
-  return ({ life, peer }) => {
-    return life.state === 'closed' && life.failure === undefined ? [] : read(peer.status().voters);
+  return ({ lifecycle, peer }) => {
+    return lifecycle.state === 'closed' && lifecycle.failure === undefined
+      ? []
+      : read(peer.status().voters);
   };
 }
 

@@ -63,25 +63,28 @@ const sampleEveryMs = 100;
 export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   const context = peerParts.get(peer);
   if (context === undefined) {
-    refuse(`the peer must be the result of await createPeer(), received ${describeValue(peer)}`);
+    throwInvalid(
+      `the peer must be the result of await createPeer(), received ${describeValue(peer)}`,
+    );
   }
   const client = clientFor(registry);
   if (!isRegistry(registry)) {
     const wanted = 'a Registry from prom-client or @prometheus-io/client';
-    refuse(`the registry must be ${wanted}, received ${describeValue(registry)}`);
+    throwInvalid(`the registry must be ${wanted}, received ${describeValue(registry)}`);
   }
   // package.json accepts any client version, so that a version conflict never blocks an install.
   // Check the version here instead: `Histogram.zero` is the newest API that lockmesh uses.
   if (!('zero' in client.Histogram.prototype)) {
-    refuse('the installed prom-client is older than 13.2. Update prom-client');
+    throwInvalid('the installed prom-client is older than 13.2. Update prom-client');
   }
-  const { emitter, life, mesh, runtime } = context;
-  if (life.state !== 'open') refuse(`peer ${peer.id} is closed`);
-  if (runtime.meter) refuse(`peer ${peer.id} is already registered. Register each peer only once`);
+  const { emitter, lifecycle, mesh, runtime } = context;
+  if (lifecycle.state !== 'open') throwInvalid(`peer ${peer.id} is closed`);
+  if (runtime.meter)
+    throwInvalid(`peer ${peer.id} is already registered. Register each peer only once`);
   const { instruments, peers } = registeredIn(registry, client);
   const key = `${peer.id} in mesh ${mesh.options.name}`;
   if (peers.has(key) && peers.get(key)?.peer.status().state !== 'closed') {
-    refuse(`the registry already contains peer ${key}. Give each peer a unique ID`);
+    throwInvalid(`the registry already contains peer ${key}. Give each peer a unique ID`);
   }
   if (context.options.discovery !== null) removeReplaced(peers, mesh.options.name);
   const meter = new LockMeter(context, instruments);
@@ -89,7 +92,7 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
   runtime.meter = meter;
   const { options, workers } = context;
   const source = options.discovery?.source;
-  peers.set(key, { peer, life, mesh, source, meter, workers, jobs: jobsReader(context) });
+  peers.set(key, { peer, lifecycle, mesh, source, meter, workers, jobs: jobsReader(context) });
   emitter.add('lost', (_lock, { reason }) => instruments.losses.inc({ ...labels, reason }));
   const stop = sampleEventLoop(runtime, (ms) => instruments.eventLoop.observe(labels, ms / 1_000));
   emitter.add('close', stop);
@@ -100,8 +103,8 @@ export function registerMetrics(peer: Peer, registry: MetricsRegistry): void {
  * different ID, so it never reuses them.
  */
 function removeReplaced(peers: Registered['peers'], meshName: string): void {
-  for (const [key, { life, mesh, meter }] of peers) {
-    if (life.state !== 'closed' || mesh.options.name !== meshName) continue;
+  for (const [key, { lifecycle, mesh, meter }] of peers) {
+    if (lifecycle.state !== 'closed' || mesh.options.name !== meshName) continue;
     meter.removeSeries();
     peers.delete(key);
   }
@@ -137,6 +140,6 @@ function sampleEventLoop(runtime: Runtime, observe: (ms: number) => void): () =>
   return () => nodeTimers.clearInterval(timer);
 }
 
-function refuse(why: string): never {
+function throwInvalid(why: string): never {
   throw new TypeError(`Cannot register metrics: ${why}`);
 }

@@ -9,7 +9,7 @@ import { askInstances, type InstanceJobs } from '../observer/instance-jobs.ts';
 import { reportJobs } from '../observer/jobs-report.ts';
 import { listSchedules } from '../observer/own-schedules.ts';
 import { defaultTimeoutMs, peerWaitMsFor, type Selection } from '../observer/queries.ts';
-import type { Asker } from '../observer/query-client.ts';
+import type { QueryClient } from '../observer/query-client.ts';
 import type { JobsReport } from '../observer/report.ts';
 import { serviceOf } from '../observer/service.ts';
 import { listWorkers } from '../observer/worker-runs.ts';
@@ -30,15 +30,15 @@ const instancesMs = 100;
  * is `null` on a member, if no job is known, or if the query fails.
  */
 export function jobsReader(parts: PeerParts): () => Promise<JobsReport | null> {
-  const { core, life, mesh, options } = parts;
-  const asker = serviceOf(parts).asker(peerWaitMsFor(defaultTimeoutMs));
-  const readInstances = instancesReader(asker);
+  const { core, lifecycle, mesh, options } = parts;
+  const client = serviceOf(parts).client(peerWaitMsFor(defaultTimeoutMs));
+  const readInstances = instancesReader(client);
   let reading: Promise<JobsReport | null> | undefined;
   return async () => {
-    const isVoter = life.state !== 'closed' && mesh.options.voters.includes(options.id);
+    const isVoter = lifecycle.state !== 'closed' && mesh.options.voters.includes(options.id);
     const hasRecords = core.driver.node.records.names().length > 0;
     if (!isVoter) return null;
-    reading ??= reportJobs(asker, selection, readInstances())
+    reading ??= reportJobs(client, selection, readInstances())
       .catch(() => null)
       .finally(() => {
         reading = undefined;
@@ -52,8 +52,8 @@ export function jobsReader(parts: PeerParts): () => Promise<JobsReport | null> {
  * Returns a function that fetches every peer's schedules and workers. While a peer is slow, it
  * returns the previous query's result instead of waiting. A later record takes precedence over it.
  */
-function instancesReader(asker: Asker): () => Promise<InstanceJobs> {
-  const { parts } = asker;
+function instancesReader(client: QueryClient): () => Promise<InstanceJobs> {
+  const { parts } = client;
   const { runtime } = parts;
   let previous: InstanceJobs = { schedules: [], isComplete: false, workers: [] };
   let isSlow = false;
@@ -66,7 +66,7 @@ function instancesReader(asker: Asker): () => Promise<InstanceJobs> {
         isSlow = runtime.monotonic() > deadline;
         resolve(received);
       };
-      askInstances(asker, selection).then(onResult, () => resolve(previous));
+      askInstances(client, selection).then(onResult, () => resolve(previous));
       return undefined;
     });
     if (fresh !== undefined) return fresh;

@@ -12,8 +12,8 @@ import { isAmount, isRecord, isTime, type Shape } from '../../peer/codec/shapes.
 import { observerMark } from '../../peer/connections/observer-gate.ts';
 import type { Runtime } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
-import { JsonGauge, type JsonLimits } from './json-limits.ts';
-import { isQuestion, limitMax, type Question } from './queries.ts';
+import { JsonLimiter, type JsonLimits } from './json-limits.ts';
+import { isQuery, limitMax, type Query } from './queries.ts';
 
 export interface ChannelSetup {
   readonly runtime: Pick<Runtime, 'monotonic' | 'setTimer' | 'wall'>;
@@ -21,10 +21,10 @@ export interface ChannelSetup {
   readonly partBytes: number;
   readonly receivedBytesMax: number;
   /** Maximum number of pending queries from the other side. */
-  readonly questionsMax: number;
+  readonly queriesMax: number;
   send(bytes: Uint8Array): void;
   /** Handles a query. Resolves to `undefined` to decline it, and never rejects. */
-  answer(question: Question): Promise<unknown>;
+  answer(query: Query): Promise<unknown>;
   /** Called when the other side sends a malformed message, which the channel drops. */
   onMalformed(): void;
 }
@@ -70,7 +70,7 @@ type Incoming =
       readonly state: 'kept';
       /** ID of the query that this message responds to, or `null` if it is not a response. */
       readonly respondsTo: number | null;
-      readonly gauge: JsonGauge;
+      readonly limiter: JsonLimiter;
       readonly parts: Buffer[];
     };
 
@@ -91,12 +91,12 @@ export class Channel {
   }
 
   /** Sends a query, and resolves to the response or the reason there is none. Never rejects. */
-  async ask<T>(question: Question, shape: Shape<T>, ms: number): Promise<Answer<T> | NoAnswer> {
+  async ask<T>(query: Query, shape: Shape<T>, ms: number): Promise<Answer<T> | NoAnswer> {
     if (this.#isClosed) return 'closed';
     const { runtime } = this.#setup;
     const id = ++this.#lastId;
     const startedMs = runtime.monotonic();
-    if (!this.#post({ id, question }, messageBytesMax - spareBytes)) return 'declined';
+    if (!this.#post({ id, question: query }, messageBytesMax - spareBytes)) return 'declined';
     const reply = await wait<Reply>({ runtime, ms }, (resolve) => {
       this.#asked.set(id, resolve);
       return () => this.#asked.delete(id);
@@ -146,15 +146,15 @@ export class Channel {
     let limits = shortLimits;
     if (respondsTo !== null) limits = { bytesMax, valuesMax };
     else if (namesHead.test(head)) limits = { bytesMax, valuesMax: limitMax + limits.valuesMax };
-    return { state: 'kept', respondsTo, gauge: new JsonGauge(limits), parts: [] };
+    return { state: 'kept', respondsTo, limiter: new JsonLimiter(limits), parts: [] };
   }
 
   #keep(incoming: Incoming, part: Uint8Array): Incoming {
     if (incoming.state === 'dropped') return dropped;
-    const { respondsTo, gauge, parts } = incoming;
+    const { respondsTo, limiter, parts } = incoming;
     // A response may arrive after its query has timed out. That is not an error.
     if (respondsTo !== null && !this.#asked.has(respondsTo)) return dropped;
-    if (gauge.add(part)) {
+    if (limiter.add(part)) {
       parts.push(Buffer.from(part));
       return incoming;
     }
@@ -171,8 +171,8 @@ export class Channel {
 
   #onMessage(message: unknown): void {
     if (!isRecord(message) || !isAmount(message.id)) return this.#setup.onMalformed();
-    const { id, question, value } = message;
-    if (question !== undefined) void this.#answer(id, question);
+    const { id, question: query, value } = message;
+    if (query !== undefined) void this.#answer(id, query);
     else this.#settle(id, value === undefined ? 'declined' : 'malformed');
   }
 
@@ -185,11 +185,11 @@ export class Channel {
   }
 
   /** Responds to a query. Declines an unknown query, because it may come from a newer version. */
-  async #answer(id: number, question: unknown): Promise<void> {
-    const { answer, questionsMax, runtime } = this.#setup;
-    if (isQuestion(question) && this.#answering + this.#unsent.length < questionsMax) {
+  async #answer(id: number, query: unknown): Promise<void> {
+    const { answer, queriesMax, runtime } = this.#setup;
+    if (isQuery(query) && this.#answering + this.#unsent.length < queriesMax) {
       this.#answering += 1;
-      const value = await answer(question);
+      const value = await answer(query);
       this.#answering -= 1;
       if (this.#post({ id, value, at: Math.round(runtime.wall()) }, messageBytesMax - spareBytes))
         return;

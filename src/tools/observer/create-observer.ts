@@ -8,7 +8,7 @@ import {
   numberOf,
   optionGroupOf,
   type RawOptions,
-  refuseOption,
+  throwInvalidOption,
 } from '../../peer/options/checks.ts';
 import { secretsOf, tlsOf } from '../../peer/options/resolve-access.ts';
 import { describeSource, sourceOf } from '../../peer/options/resolve-discovery.ts';
@@ -73,7 +73,7 @@ function resolve(raw: RawOptions): ObserverSetup {
   };
   if (raw.discover === undefined) {
     const given: readonly unknown[] = Array.isArray(raw.url) ? raw.url : [raw.url];
-    if (given.length === 0) refuseOption('url', 'at least one URL', 'an empty array');
+    if (given.length === 0) throwInvalidOption('url', 'at least one URL', 'an empty array');
     const urls = given.map((url) => urlOf(url, tls !== null));
     return { urls, ...dialOptionsFor(new WebSocketTransport(access)) };
   }
@@ -97,8 +97,8 @@ function resolve(raw: RawOptions): ObserverSetup {
 function urlOf(value: unknown, hasTls: boolean): string {
   const url = voterUrlOf('url', value);
   if (!/^wss?:\/\/[^\s\p{Cc}#]+$/u.test(url)) {
-    return refuseOption('url', 'a URL such as ws://10.0.0.1:7400', describeUrl(url));
+    return throwInvalidOption('url', 'a URL such as ws://10.0.0.1:7400', describeUrl(url));
   }
   if (!hasTls || url.startsWith('wss:')) return url;
-  return refuseOption('url', 'a wss:// URL when tls is set', describeUrl(url));
+  return throwInvalidOption('url', 'a wss:// URL when tls is set', describeUrl(url));
 }

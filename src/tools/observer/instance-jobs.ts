@@ -7,7 +7,7 @@ import { isText, listOf } from '../../peer/codec/shapes.ts';
 import { askedMembersMax } from './mesh-report.ts';
 import { isOwnSchedules, type OwnSchedules } from './own-schedules.ts';
 import type { Selection } from './queries.ts';
-import type { Asker } from './query-client.ts';
+import type { QueryClient } from './query-client.ts';
 import { isListedRun, type ListedRun } from './voter-runs.ts';
 
 export interface InstanceJobs {
@@ -17,14 +17,17 @@ export interface InstanceJobs {
   readonly workers: readonly ListedRun[];
 }
 
-export async function askInstances(asker: Asker, selection: Selection): Promise<InstanceJobs> {
-  const { mesh, options, peer } = asker.parts;
+export async function askInstances(
+  client: QueryClient,
+  selection: Selection,
+): Promise<InstanceJobs> {
+  const { mesh, options, peer } = client.parts;
   const { members } = peer.status();
   const ids = [...new Set([peer.id, ...mesh.options.voters, ...members.slice(0, askedMembersMax)])];
   const [lists, workers] = await Promise.all([
-    askForSchedules(asker, ids, selection),
+    askForSchedules(client, ids, selection),
     Promise.all(
-      ids.map((id) => asker.ask(id, { type: 'workers', selection }, listOf(isListedRun))),
+      ids.map((id) => client.ask(id, { type: 'workers', selection }, listOf(isListedRun))),
     ),
   ]);
   // A member has no links to other members.
@@ -42,7 +45,7 @@ export async function askInstances(asker: Asker, selection: Selection): Promise<
  * @returns the lists, and `null` for each failed query
  */
 async function askForSchedules(
-  { ask }: Asker,
+  { ask }: QueryClient,
   ids: readonly string[],
   selection: Selection,
 ): Promise<(OwnSchedules | null)[]> {

@@ -38,7 +38,7 @@ const seed = randomInt(2 ** 31);
 const [quote, backslash, colon, comma, openArray, closeArray, openObject, closeObject] =
   Buffer.from('"\\:,[]{}');
 
-export class JsonGauge {
+export class JsonLimiter {
   readonly #limits: JsonLimits;
   /** Stack of unclosed arrays and objects, each with the count and hash of its keys. */
   readonly #open: { keys: number; hash: number; isWide: boolean }[] = [];

@@ -10,7 +10,7 @@ import { type Answer, clockShiftOf } from './channel.ts';
 import { type Followers, isOwnClaims, type OwnRound } from './own-claims.ts';
 import { permitParserFor } from './permit-names.ts';
 import type { DescribedClaims, Selection } from './queries.ts';
-import type { Asker } from './query-client.ts';
+import type { QueryClient } from './query-client.ts';
 import type { HolderReport, LockReport, LocksReport, WaiterReport } from './report.ts';
 import { askSemaphores, wholeSemaphores } from './semaphores-report.ts';
 import {
@@ -41,18 +41,18 @@ type Explanations = ReadonlyMap<string, Explanation>;
 
 const holdingLengthMax = 4 * 1024 * 1024;
 
-export async function reportLocks(asker: Asker, selection: Selection): Promise<LocksReport> {
-  const { core, mesh, options, runtime } = asker.parts;
+export async function reportLocks(client: QueryClient, selection: Selection): Promise<LocksReport> {
+  const { core, mesh, options, runtime } = client.parts;
   const { voters: all } = mesh.options;
   const { name, limit, semaphores } = selection;
   const voters = name === null || semaphores ? all : new Groups(mesh.options).votersOf(name);
   const notVoting = voters.filter((voter) => core.driver.voterState(voter) !== 'voting');
   const unresponsive: string[] = [];
   const askVoters = async (described?: DescribedClaims): Promise<Answer<VoterQueues>[]> => {
-    const question = { type: 'queues', selection, ...(described && { described }) } as const;
+    const query = { type: 'queues', selection, ...(described && { described }) } as const;
     const asking = voters.map(async (voter) => {
       if (unresponsive.includes(voter)) return null;
-      const answer = await asker.ask(voter, question, isVoterQueues);
+      const answer = await client.ask(voter, query, isVoterQueues);
       if (answer === null) unresponsive.push(voter);
       return answer && (described ? omitDescribedClaims(answer, described) : answer);
     });
@@ -61,14 +61,14 @@ export async function reportLocks(asker: Asker, selection: Selection): Promise<L
   let answers = await askVoters();
   const permitPeers = new Set(answers.flatMap(({ value }) => value.permitPeers ?? []));
   for (const voter of unresponsive) permitPeers.delete(voter);
-  const found = await askSemaphores(asker, [...permitPeers], selection);
+  const found = await askSemaphores(client, [...permitPeers], selection);
   if (found.described.semaphores.length > 0) answers = await askVoters(found.described);
   const permitOf = permitParserFor(found.described.semaphores);
   const queues = chooseQueues(answers);
   const permits = queues.filter(({ queue }) => permitOf(queue.name) !== undefined);
   const plainQueues = queues.filter(({ queue }) => permitOf(queue.name) === undefined);
   const chosen = firstByRank(plainQueues, limit);
-  const explanations = await askCoordinators(asker, [...chosen, ...permits], unresponsive);
+  const explanations = await askCoordinators(client, [...chosen, ...permits], unresponsive);
   const describe = (each: ChosenQueue): LockReport => describeLock(each, explanations);
   const inUse = [...chosen.map(describe), ...wholeSemaphores(found, permits.map(describe))]
     .filter(({ holderCount, waiterCount }) => holderCount + waiterCount > 0)
@@ -170,7 +170,7 @@ function peersIn({ holders, waiters }: ListedQueue): ReadonlySet<string> {
 }
 
 async function askCoordinators(
-  asker: Asker,
+  client: QueryClient,
   chosen: readonly ChosenQueue[],
   unresponsive: readonly string[],
 ): Promise<Explanations> {
@@ -185,7 +185,7 @@ async function askCoordinators(
   for (const peer of unresponsive) namesByPeer.delete(peer);
   const explanations = new Map<string, Explanation>();
   const asking = [...namesByPeer].map(async ([peer, names]) => {
-    const answer = await asker.ask(peer, { type: 'claims', names }, isOwnClaims);
+    const answer = await client.ask(peer, { type: 'claims', names }, isOwnClaims);
     if (answer === null) return;
     const { incarnation, rounds, followers } = answer.value;
     explanations.set(peer, {

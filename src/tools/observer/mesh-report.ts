@@ -6,7 +6,7 @@ import { isFlag } from '../../peer/codec/shapes.ts';
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import { peerId } from '../../protocol/model/ids.ts';
 import { clockShiftOf } from './channel.ts';
-import type { Asker } from './query-client.ts';
+import type { QueryClient } from './query-client.ts';
 import type { MeshReport, PeerEntry, PeerReport, ProbeReport } from './report.ts';
 import { isPeerReport, isProbes } from './report-shapes.ts';
 
@@ -14,17 +14,17 @@ export const askedMembersMax = 256;
 
 type PeerResponse = Pick<PeerEntry, 'report' | 'missing' | 'roundTripMs' | 'clockOffsetMs'>;
 
-export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshReport> {
-  const { peer, runtime } = asker.parts;
-  const { addresses: urls, options } = asker.parts.mesh;
+export async function reportMesh(client: QueryClient, probe: boolean): Promise<MeshReport> {
+  const { peer, runtime } = client.parts;
+  const { addresses: urls, options } = client.parts.mesh;
   const { leaseMs: lease, ...mesh } = options;
   const { members } = peer.status();
   const asked = [...new Set([...mesh.voters, peer.id, ...members.slice(0, askedMembersMax)])];
   const responses = new Map(
-    await Promise.all(asked.map(async (id) => [id, await queryPeer(asker, id)] as const)),
+    await Promise.all(asked.map(async (id) => [id, await queryPeer(client, id)] as const)),
   );
   const reporting = asked.filter((id) => responses.get(id)?.report);
-  const probes = await collectProbes(asker, probe ? reporting : []);
+  const probes = await collectProbes(client, probe ? reporting : []);
   const links = [...responses.values()].flatMap(({ report }) => report?.links ?? []);
   const addresses = new Map(links.map((link) => [link.peer, link.url ?? link.address]));
   const ids = new Set([...mesh.voters, ...[...asked, ...addresses.keys()].sort()]);
@@ -44,7 +44,7 @@ export async function reportMesh(asker: Asker, probe: boolean): Promise<MeshRepo
   return { at: Math.floor(runtime.wall()), from: peer.id, mesh: settings, peers };
 }
 
-async function queryPeer({ ask, parts }: Asker, id: string): Promise<PeerResponse> {
+async function queryPeer({ ask, parts }: QueryClient, id: string): Promise<PeerResponse> {
   const own = await ask(id, { type: 'own' }, isPeerReport);
   if (own === null) {
     const { driver } = parts.core;
@@ -73,7 +73,7 @@ function missingResponse(missing: PeerEntry['missing']): PeerResponse {
  * its number of unauthenticated connections.
  */
 async function collectProbes(
-  { ask, parts, waitMs }: Asker,
+  { ask, parts, waitMs }: QueryClient,
   ids: readonly string[],
 ): Promise<ReadonlyMap<string, readonly ProbeReport[]>> {
   const { options, runtime } = parts;

@@ -154,7 +154,7 @@ function describe(claim: Claim, { calls }: PeerParts): OwnRound {
   const kind = isWaiting(claim) ? null : kindOf(claim, lock);
   const names =
     kind === null ? holding.flatMap((held) => calls.grants.held.get(held)?.names ?? []) : [];
-  const candidate = calls.waiting.get(id)?.request.isCampaign;
+  const candidate = calls.waiting.get(id)?.request.isBackground;
   return {
     round: claim.round?.number ?? claim.number,
     kind,

@@ -75,7 +75,7 @@ function countsOf({ journal, calls }: PeerParts): PeerCounts {
   for (const lock of calls.grants.held.values()) if (!lock.isKeptAfterWork) held += 1;
   return {
     held,
-    waiting: calls.waitingCalls().filter(({ request }) => !request.isCampaign).length,
+    waiting: calls.waitingCalls().filter(({ request }) => !request.isBackground).length,
     grants: calls.lockCount,
     refusals: Object.fromEntries(journal.refusalCounts),
   };

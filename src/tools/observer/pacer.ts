@@ -5,15 +5,15 @@
 
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { askedMembersMax } from './mesh-report.ts';
-import type { MeshQuestion } from './queries.ts';
+import type { MeshQuery } from './queries.ts';
 
 /** Time that can be reserved before further queries are delayed, in milliseconds. */
 const burstMs = 500;
 
 /** The query passed to the pacer when an observer requests only this peer's own report. */
-export const ownQuestion = { type: 'own', waitMs: 500 } as const;
+export const ownQuery = { type: 'own', waitMs: 500 } as const;
 
-type Paced = MeshQuestion | typeof ownQuestion;
+type Paced = MeshQuery | typeof ownQuery;
 
 export class Pacer {
   readonly #parts: PeerParts;
@@ -27,25 +27,25 @@ export class Pacer {
    * Waits until the query may run. Resolves to `false` immediately if the delay would exceed the
    * query's `waitMs`.
    */
-  async admit(question: Paced): Promise<boolean> {
+  async admit(query: Paced): Promise<boolean> {
     const { runtime } = this.#parts;
     const nowMs = runtime.monotonic();
     const delayMs = this.#bookedUntilMs - burstMs - nowMs;
-    if (delayMs > question.waitMs) return false;
-    this.#bookedUntilMs = Math.max(this.#bookedUntilMs, nowMs) + this.#costOf(question);
+    if (delayMs > query.waitMs) return false;
+    this.#bookedUntilMs = Math.max(this.#bookedUntilMs, nowMs) + this.#costOf(query);
     if (delayMs > 0) await new Promise<void>((resolve) => runtime.setTimer(delayMs, resolve));
     return true;
   }
 
-  #costOf(question: Paced): number {
+  #costOf(query: Paced): number {
     const { driver } = this.#parts.core;
-    if (question.type === 'own') return 3 + driver.linkStatus().length / 10;
-    if (question.type === 'mesh') {
+    if (query.type === 'own') return 3 + driver.linkStatus().length / 10;
+    if (query.type === 'mesh') {
       const peers = Math.min(askedMembersMax, driver.linkStatus().length + 1);
-      return peers * 3 + (question.probe ? 100 : 0);
+      return peers * 3 + (query.probe ? 100 : 0);
     }
-    const { name, limit } = question.selection;
-    if (question.type === 'jobs') {
+    const { name, limit } = query.selection;
+    if (query.type === 'jobs') {
       // The cost is capped, so that one jobs query cannot make the peer decline the next query.
       const schedules = [...this.#parts.schedules.all()];
       const length = Math.max(driver.node.records.names().length, schedules.length);

@@ -16,7 +16,7 @@ import {
   type Shape,
   within,
 } from '../../peer/codec/shapes.ts';
-import { lockName, nameOf, optionsOf, refuse } from '../../peer/options/checks.ts';
+import { lockName, nameOf, optionsOf, throwInvalid } from '../../peer/options/checks.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 
 export interface Selection {
@@ -42,12 +42,12 @@ export interface DescribedClaims {
 }
 
 /** A mesh-wide query. The receiver queries other peers, and waits `waitMs` for each response. */
-export type MeshQuestion =
+export type MeshQuery =
   | { readonly type: 'mesh'; readonly probe: boolean; readonly waitMs: number }
   | { readonly type: 'locks' | 'jobs'; readonly selection: Selection; readonly waitMs: number };
 
-export type Question =
-  | MeshQuestion
+export type Query =
+  | MeshQuery
   | { readonly type: 'steal'; readonly name: string; readonly waitMs: number }
   | { readonly type: 'own' | 'clock' | 'steal-time' | 'schedules-digest' | 'job-names' }
   | { readonly type: 'probes'; readonly waitMs: number }
@@ -92,7 +92,7 @@ export const isSemaphores: Shape<readonly KnownSemaphore[]> = listOf(
 );
 const isDescribed = objectOf<DescribedClaims>({ semaphores: isSemaphores, peers: listOf(isShort) });
 
-export const isQuestion: Shape<Question> = anyOf<Question>(
+export const isQuery: Shape<Query> = anyOf<Query>(
   objectOf({ type: oneOf('mesh'), probe: isFlag, waitMs: isWait }),
   objectOf({ type: oneOf('locks', 'jobs'), selection: isSelection, waitMs: isWait }),
   objectOf({ type: oneOf('steal'), name: isShort, waitMs: isWait }),
@@ -118,32 +118,33 @@ export function peerWaitMsFor(timeoutMs: number): number {
 }
 
 /** @throws `TypeError` if an option is invalid */
-export function meshQuestionOf(options: unknown, timeoutMs: number): MeshQuestion {
+export function meshQueryOf(options: unknown, timeoutMs: number): MeshQuery {
   const { probe = false } = optionsOf(options, 'report', ['probe']);
-  if (!isFlag(probe)) return refuse('report', 'the "probe" option must be true or false', probe);
+  if (!isFlag(probe))
+    return throwInvalid('report', 'the "probe" option must be true or false', probe);
   return { type: 'mesh', probe, waitMs: peerWaitMsFor(timeoutMs) };
 }
 
 /** @throws `TypeError` if an option is invalid */
-export function listQuestionOf(
+export function listQueryOf(
   type: 'locks' | 'jobs',
   options: unknown,
   timeoutMs: number,
-): MeshQuestion {
+): MeshQuery {
   const act = `list ${type}`;
   const known = ['limit', 'name', 'search', ...(type === 'locks' ? ['semaphores'] : [])];
   const { name, search = '', limit = 100, semaphores = false } = optionsOf(options, act, known);
   if (!isFlag(semaphores))
-    return refuse(act, 'the "semaphores" option must be true or false', semaphores);
+    return throwInvalid(act, 'the "semaphores" option must be true or false', semaphores);
   if (!isShort(search)) {
-    return refuse(
+    return throwInvalid(
       act,
       `the "search" option must be a string of at most ${nameBytesMax} characters`,
       search,
     );
   }
   if (!isLimit(limit))
-    return refuse(act, 'the "limit" option must be an integer from 1 to 10,000', limit);
+    return throwInvalid(act, 'the "limit" option must be an integer from 1 to 10,000', limit);
   const only = name === undefined ? null : nameOf(name, { ...lockName, act });
   const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
   return { type, selection, waitMs: peerWaitMsFor(timeoutMs) };

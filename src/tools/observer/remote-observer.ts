@@ -14,7 +14,7 @@ import {
   ObserverError,
   type ReportOptions,
 } from './observer.ts';
-import { listQuestionOf, meshQuestionOf, peerWaitMsFor, type Question } from './queries.ts';
+import { listQueryOf, meshQueryOf, peerWaitMsFor, type Query } from './queries.ts';
 import type { JobsReport, LocksReport, MeshReport, StealReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
 import { isInformative, Session } from './session.ts';
@@ -58,23 +58,23 @@ export class RemoteObserver implements Observer {
   }
 
   async report(options?: ReportOptions): Promise<MeshReport> {
-    const report = await this.#read(meshQuestionOf(options, this.#setup.timeoutMs), isMeshReport);
+    const report = await this.#read(meshQueryOf(options, this.#setup.timeoutMs), isMeshReport);
     const asked = report.peers.find(({ id }) => id === report.from);
     this.#shouldSwitchPeer ||= !asked?.report || !hasQuorum(asked.report.status);
     return report;
   }
 
   async locks(options?: LocksOptions): Promise<LocksReport> {
-    const question = listQuestionOf('locks', options, this.#setup.timeoutMs);
-    const locks = await this.#read(question, isLocksReport);
+    const query = listQueryOf('locks', options, this.#setup.timeoutMs);
+    const locks = await this.#read(query, isLocksReport);
     this.#shouldSwitchPeer ||= locks.unanswered.length > 0;
     return locks;
   }
 
   async jobs(options?: JobsOptions): Promise<JobsReport> {
-    const question = listQuestionOf('jobs', options, this.#setup.timeoutMs);
+    const query = listQueryOf('jobs', options, this.#setup.timeoutMs);
     try {
-      const jobs = await this.#read(question, isJobsReport);
+      const jobs = await this.#read(query, isJobsReport);
       this.#shouldSwitchPeer ||= jobs.unanswered.length > 0;
       return jobs;
     } catch (error) {
@@ -119,22 +119,22 @@ export class RemoteObserver implements Observer {
    * Sends a read-only query. With discovery, peers exit routinely, so the query is retried on a
    * different peer if the connection breaks.
    */
-  async #read<T>(question: Question, shape: Shape<T>): Promise<T> {
+  async #read<T>(query: Query, shape: Shape<T>): Promise<T> {
     const attempts = 'urls' in this.#setup ? 1 : attemptsMax;
     for (let attempt = 1; ; attempt++) {
-      const answer = await this.#ask(question, shape);
+      const answer = await this.#ask(query, shape);
       const isBroken = answer instanceof ObserverError && answer.code === 'unreachable';
       if (!isBroken || attempt === attempts) return unwrap(answer);
     }
   }
 
-  async #ask<T>(question: Question, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
+  async #ask<T>(query: Query, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
     this.#requireOpen();
     if (this.#shouldSwitchPeer && this.#callCount === 0 && 'source' in this.#setup)
       this.#session?.close();
     this.#callCount += 1;
     try {
-      const answer = await (await this.#connected()).ask(question, shape, extraMs);
+      const answer = await (await this.#connected()).ask(query, shape, extraMs);
       if (answer instanceof ObserverError) this.#requireOpen();
       return answer;
     } finally {

@@ -6,7 +6,7 @@
 import { isText, listOf } from '../../peer/codec/shapes.ts';
 import type { InstanceJobs } from './instance-jobs.ts';
 import type { OwnSchedules, Registration } from './own-schedules.ts';
-import type { Asker } from './query-client.ts';
+import type { QueryClient } from './query-client.ts';
 import { isOverdue, type ListedRun } from './voter-runs.ts';
 
 /** Updates `next`, `overdue` and `scheduled`, unless some peer's schedules are unknown. */
@@ -59,7 +59,10 @@ export function mergeSchedules(
   };
 }
 
-export async function askForJobNames({ ask }: Asker, voters: readonly string[]): Promise<string[]> {
+export async function askForJobNames(
+  { ask }: QueryClient,
+  voters: readonly string[],
+): Promise<string[]> {
   const asking = voters.map((voter) => ask(voter, { type: 'job-names' }, listOf(isText)));
   return (await Promise.all(asking)).flatMap((answer) => answer?.value ?? []);
 }

@@ -9,7 +9,7 @@ import { clockShiftOf } from './channel.ts';
 import { isOwnPermits, largestOf, type OwnPermits } from './own-permits.ts';
 import { parsePermitName } from './permit-names.ts';
 import { type DescribedClaims, isSemaphores, type Selection } from './queries.ts';
-import type { Asker } from './query-client.ts';
+import type { QueryClient } from './query-client.ts';
 import type { LockReport } from './report.ts';
 import { joinParts, partOfPermits } from './whole-semaphore.ts';
 
@@ -20,7 +20,7 @@ export interface FoundSemaphores {
 }
 
 export async function askSemaphores(
-  { ask }: Asker,
+  { ask }: QueryClient,
   candidates: readonly string[],
   selection: Selection,
 ): Promise<FoundSemaphores> {

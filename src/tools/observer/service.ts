@@ -18,10 +18,10 @@ import { listClaims } from './own-claims.ts';
 import { listPermits, listSemaphores } from './own-permits.ts';
 import { ownReport } from './own-report.ts';
 import { digestSchedules, listSchedules } from './own-schedules.ts';
-import { ownQuestion, Pacer } from './pacer.ts';
+import { ownQuery, Pacer } from './pacer.ts';
 import { probeMembers, probeVoters } from './probes.ts';
-import type { MeshQuestion, Question } from './queries.ts';
-import type { Asker } from './query-client.ts';
+import type { MeshQuery, Query } from './queries.ts';
+import type { QueryClient } from './query-client.ts';
 import type { MeshReport, ProbeReport } from './report.ts';
 import { isJobsReport, isLocksReport, isMeshReport } from './report-shapes.ts';
 import { steal, stealTimeOf } from './steal.ts';
@@ -29,14 +29,14 @@ import { listQueues } from './voter-queues.ts';
 import { hasLock, listJobNames, listNamedRuns, listRuns } from './voter-runs.ts';
 import { listWorkers } from './worker-runs.ts';
 
-const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 128 };
-const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, questionsMax: 8 };
+const linkLimits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, queriesMax: 128 };
+const observerLimits = { partBytes: 512 * 1024, receivedBytesMax: 16 * 1024, queriesMax: 8 };
 
 /**
  * Query types that an observer may send. The rest are only for peers, because an observer could use
  * them to bypass the rate limit.
  */
-const observerQuestionTypes: readonly Question['type'][] = [
+const observerQueryTypes: readonly Query['type'][] = [
   'mesh',
   'locks',
   'jobs',
@@ -81,10 +81,10 @@ export class Service implements ObserverService {
         if (connection.backlog <= 2 * observerLimits.partBytes) connection.send(bytes);
         else connection.destroy('The observer is not reading its responses');
       },
-      answer: async (question) => {
-        if (!observerQuestionTypes.includes(question.type)) return undefined;
-        if (question.type === 'own' && !(await this.#pacer.admit(ownQuestion))) return undefined;
-        return await this.answer(question, connection.remote);
+      answer: async (query) => {
+        if (!observerQueryTypes.includes(query.type)) return undefined;
+        if (query.type === 'own' && !(await this.#pacer.admit(ownQuery))) return undefined;
+        return await this.answer(query, connection.remote);
       },
       onMalformed: () => connection.destroy('The observer sent a malformed message'),
     });
@@ -113,9 +113,9 @@ export class Service implements ObserverService {
    *
    * @param observer the observer's address, if the query came from an observer
    */
-  async answer(question: Question, observer?: string): Promise<unknown> {
+  async answer(query: Query, observer?: string): Promise<unknown> {
     try {
-      return await this.#route(question, observer);
+      return await this.#route(query, observer);
     } catch (err) {
       const message =
         'Cannot respond to an observer because of a bug in lockmesh. Please report it';
@@ -124,30 +124,30 @@ export class Service implements ObserverService {
     }
   }
 
-  asker(waitMs: number): Asker {
-    const ask: Asker['ask'] = async (id, question, shape) => {
+  client(waitMs: number): QueryClient {
+    const ask: QueryClient['ask'] = async (id, query, shape) => {
       if (id === this.#parts.options.id) {
-        const value = await this.answer(question);
+        const value = await this.answer(query);
         return shape(value) ? { value, roundTripMs: 0, clockOffsetMs: 0 } : null;
       }
       const link = this.#linkTo(peerId(id));
-      const answer = link && (await this.#channelOn(link, peerId(id)).ask(question, shape, waitMs));
+      const answer = link && (await this.#channelOn(link, peerId(id)).ask(query, shape, waitMs));
       return typeof answer === 'object' ? answer : null;
     };
     return { parts: this.#parts, waitMs, ask };
   }
 
-  #route(question: Question, observer: string | undefined): unknown {
-    switch (question.type) {
+  #route(query: Query, observer: string | undefined): unknown {
+    switch (query.type) {
       case 'mesh':
       case 'locks':
       case 'jobs':
-        return this.#collect(question);
+        return this.#collect(query);
       case 'steal': {
         if (observer === undefined) return undefined;
         // Concurrent requests share one steal. A second would take the lock from the next holder.
-        const { name, waitMs } = question;
-        return this.#share(`steal ${name}`, () => steal(this.asker(waitMs), name, observer));
+        const { name, waitMs } = query;
+        return this.#share(`steal ${name}`, () => steal(this.client(waitMs), name, observer));
       }
       case 'steal-time':
         return stealTimeOf(this.#parts);
@@ -156,70 +156,66 @@ export class Service implements ObserverService {
       case 'clock':
         return true;
       case 'probes':
-        return this.#share('probes', () => probeVoters(this.#parts, question.waitMs));
+        return this.#share('probes', () => probeVoters(this.#parts, query.waitMs));
       case 'queues':
-        return listQueues(this.#parts, question.selection, question.described);
+        return listQueues(this.#parts, query.selection, query.described);
       case 'semaphores':
-        return listSemaphores(this.#parts, question.selection);
+        return listSemaphores(this.#parts, query.selection);
       case 'permits':
-        return listPermits(this.#parts, question.semaphores);
+        return listPermits(this.#parts, query.semaphores);
       case 'claims':
-        return listClaims(this.#parts, question.names);
+        return listClaims(this.#parts, query.names);
       case 'runs':
-        return listRuns(this.#parts, question.selection);
+        return listRuns(this.#parts, query.selection);
       case 'named-runs':
-        return listNamedRuns(this.#parts, question.names);
+        return listNamedRuns(this.#parts, query.names);
       case 'job-names':
         return listJobNames(this.#parts);
       case 'schedules-digest':
         return digestSchedules(this.#parts);
       case 'schedules':
-        return listSchedules(this.#parts, question.selection);
+        return listSchedules(this.#parts, query.selection);
       case 'workers':
-        return listWorkers(this.#parts, question.selection);
+        return listWorkers(this.#parts, query.selection);
       case 'locked': {
         const { queues } = this.#parts.core.driver.node.tables;
-        const { names, tokens } = question;
+        const { names, tokens } = query;
         return names.filter((name, at) => hasLock(queues.get(name), tokens?.[at] ?? null));
       }
       default:
-        return unreachable(question);
+        return unreachable(query);
     }
   }
 
-  async #collect(question: MeshQuestion): Promise<unknown> {
-    if (!(await this.#pacer.admit(question))) return undefined;
+  async #collect(query: MeshQuery): Promise<unknown> {
+    if (!(await this.#pacer.admit(query))) return undefined;
     const { mesh } = this.#parts;
     const { epoch } = mesh.state;
-    const report = await this.#gather(question);
+    const report = await this.#gather(query);
     // A new epoch closes links and moves lock names to different voters, so the responses may be
     // inconsistent. Collect them once more in that case.
-    return mesh.state.epoch === epoch ? report : this.#gather(question);
+    return mesh.state.epoch === epoch ? report : this.#gather(query);
   }
 
-  async #gather(question: MeshQuestion): Promise<unknown> {
+  async #gather(query: MeshQuery): Promise<unknown> {
     const { changes, runtime } = this.#parts;
     // Wait while the peer has no quorum but is still dialing a new epoch's voters. A report built
     // during that time would look like an outage.
     while (changes.awaitsQuorum) await new Promise<void>((done) => runtime.setTimer(20, done));
     const voter = this.#voterToAsk();
-    const waitMs = voter === undefined ? question.waitMs : question.waitMs / 2;
+    const waitMs = voter === undefined ? query.waitMs : query.waitMs / 2;
     if (voter !== undefined) {
-      const shape = reportShapes[question.type];
-      const answer = await this.asker(4 * waitMs).ask<unknown>(
-        voter,
-        { ...question, waitMs },
-        shape,
-      );
+      const shape = reportShapes[query.type];
+      const answer = await this.client(4 * waitMs).ask<unknown>(voter, { ...query, waitMs }, shape);
       if (answer !== null) return answer.value;
     }
-    if (question.type === 'mesh') return this.#reportMesh(waitMs, question.probe);
-    const list = question.type === 'jobs' ? reportJobs : reportLocks;
-    return list(this.asker(waitMs), question.selection);
+    if (query.type === 'mesh') return this.#reportMesh(waitMs, query.probe);
+    const list = query.type === 'jobs' ? reportJobs : reportLocks;
+    return list(this.client(waitMs), query.selection);
   }
 
   async #reportMesh(waitMs: number, probe: boolean): Promise<MeshReport> {
-    const reporting = reportMesh(this.asker(waitMs), probe);
+    const reporting = reportMesh(this.client(waitMs), probe);
     if (!probe) return reporting;
     this.#memberProbes ??= probeMembers(this.#parts, waitMs).finally(() => {
       this.#memberProbes = null;
@@ -261,7 +257,7 @@ export class Service implements ObserverService {
       send: (bytes) => {
         if (this.#linkTo(peer) === link) core.driver.links.write(peer, link, bytes);
       },
-      answer: (question) => this.answer(question),
+      answer: (query) => this.answer(query),
       // Keep the link open, because locks depend on it.
       onMalformed: () => log.write('debug', 'Dropped a malformed report', { other: peer }),
     });

@@ -8,7 +8,7 @@ import { Dial, DialError, type DialOptions } from '../../peer/connections/dial.t
 import { redactUrl } from '../../peer/options/voter-url.ts';
 import { Channel, messageBytesMax, type NoAnswer } from './channel.ts';
 import { ObserverError, type ObserverErrorCode } from './observer.ts';
-import type { Question } from './queries.ts';
+import type { Query } from './queries.ts';
 import type { FaultCode } from './report.ts';
 
 const fixByCode: Readonly<Record<ObserverErrorCode, string>> = {
@@ -62,7 +62,7 @@ export class Session {
       runtime: options.runtime,
       partBytes: 16 * 1024,
       receivedBytesMax: messageBytesMax,
-      questionsMax: 0,
+      queriesMax: 0,
       send: (bytes) => this.#dial.connection.send(bytes),
       answer: () => Promise.resolve(undefined),
       onMalformed: () => {
@@ -99,8 +99,8 @@ export class Session {
   }
 
   /** Sends a query, and resolves to the response or to an error. Never rejects. */
-  async ask<T>(question: Question, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
-    const answer = await this.#channel.ask(question, shape, this.#options.timeoutMs + extraMs);
+  async ask<T>(query: Query, shape: Shape<T>, extraMs = 0): Promise<T | ObserverError> {
+    const answer = await this.#channel.ask(query, shape, this.#options.timeoutMs + extraMs);
     if (typeof answer === 'object') return answer.value;
     // The host may have gone down without closing the connection.
     if (answer === 'timeout') this.close();

@@ -6,7 +6,7 @@ import { describeValue, messageOf } from '../../peer/api/words.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { Groups } from '../../protocol/model/groups.ts';
 import { reportLocks } from './locks-report.ts';
-import type { Asker } from './query-client.ts';
+import type { QueryClient } from './query-client.ts';
 import type { LockReport, StealReport } from './report.ts';
 
 /**
@@ -19,31 +19,35 @@ export function stealTimeOf({ mesh, options }: PeerParts): number {
 }
 
 /** @param observer the observer's address, for the log */
-export async function steal(asker: Asker, name: string, observer: string): Promise<StealReport> {
-  const { log, mesh, peer, runtime } = asker.parts;
-  const before = await queryLock(asker, name);
+export async function steal(
+  client: QueryClient,
+  name: string,
+  observer: string,
+): Promise<StealReport> {
+  const { log, mesh, peer, runtime } = client.parts;
+  const before = await queryLock(client, name);
   const holders = before?.holders.filter(({ kind }) => kind !== 'cached') ?? [];
   const from = [...new Set(holders.map((holder) => holder.peer))];
   const report = { name, from, next: null, token: null, tookMs: 0, reason: null };
   if (from.length > 0 && !mesh.allowsSteal) return { ...report, outcome: 'not-allowed' };
-  const reason = whyNoQuorum(asker.parts, name);
+  const reason = whyNoQuorum(client.parts, name);
   if (reason !== null) return { ...report, outcome: 'failed', reason };
   if (from.length === 0) return { ...report, outcome: 'free' };
   log.write('warn', `The observer at ${observer} is stealing ${describeValue(name)}`, { from });
   const startedMs = runtime.monotonic();
   const elapsed = (): number => Math.round(runtime.monotonic() - startedMs);
   try {
-    const timeout = stealTimeOf(asker.parts);
+    const timeout = stealTimeOf(client.parts);
     const lock = await peer.acquire(name, { steal: true, linger: 0, holding: [], timeout });
     await lock.release();
-    return { ...report, outcome: 'taken', tookMs: elapsed(), ...(await findNext(asker, lock)) };
+    return { ...report, outcome: 'taken', tookMs: elapsed(), ...(await findNext(client, lock)) };
   } catch (error) {
     return { ...report, outcome: 'failed', tookMs: elapsed(), reason: messageOf(error) };
   }
 }
 
-async function queryLock(asker: Asker, name: string): Promise<LockReport | undefined> {
-  return (await reportLocks(asker, { name, search: '', limit: 1 })).locks[0];
+async function queryLock(client: QueryClient, name: string): Promise<LockReport | undefined> {
+  return (await reportLocks(client, { name, search: '', limit: 1 })).locks[0];
 }
 
 function whyNoQuorum({ core, mesh }: PeerParts, name: string): string | null {
@@ -55,13 +59,13 @@ function whyNoQuorum({ core, mesh }: PeerParts, name: string): string | null {
 
 /** Returns the next holder or waiter. The handoff takes a few messages, so this polls briefly. */
 async function findNext(
-  asker: Asker,
+  client: QueryClient,
   stolen: { readonly name: string; readonly token: number },
 ): Promise<Pick<StealReport, 'next' | 'token'>> {
-  const { runtime } = asker.parts;
-  const deadlineMs = runtime.monotonic() + asker.waitMs / 2;
+  const { runtime } = client.parts;
+  const deadlineMs = runtime.monotonic() + client.waitMs / 2;
   for (let attempts = 1; ; attempts++) {
-    const lock = await queryLock(asker, stolen.name);
+    const lock = await queryLock(client, stolen.name);
     const holder = lock?.holders.find(({ token }) => token > stolen.token);
     if (holder !== undefined) return { next: holder.peer, token: holder.token };
     const next = lock?.waiters[0]?.peer ?? null;

@@ -3,7 +3,7 @@
 import { refreshMs } from './snapshot.ts';
 
 /** Maximum number of cached queries, which limits the load from tabs with different queries. */
-const questionsMax = 8;
+const queriesMax = 8;
 
 export class SharedAnswers<T> {
   readonly #entries = new Map<string, { readonly answer: Promise<T>; expiresAt: number }>();
@@ -18,7 +18,7 @@ export class SharedAnswers<T> {
     }
     const known = this.#entries.get(question);
     if (known !== undefined) return known.answer;
-    if (this.#entries.size >= questionsMax) {
+    if (this.#entries.size >= queriesMax) {
       return Promise.reject(
         new Error('Too many different searches are in progress. Close some dashboard tabs.'),
       );

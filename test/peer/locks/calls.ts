@@ -1,6 +1,6 @@
 /** Builds a peer's `Calls` for tests that supply their own fake core. */
 
-import { Life } from '../../../src/peer/driver/core-context.ts';
+import { Lifecycle } from '../../../src/peer/driver/core-context.ts';
 import type { Driver } from '../../../src/peer/driver/driver.ts';
 import { Emitter } from '../../../src/peer/events/emitter.ts';
 import { Log } from '../../../src/peer/events/log.ts';
@@ -32,7 +32,7 @@ export function callsOn(tell: Driver['tell']): Calls {
       runtime: new World().runtime('local'),
       log,
       warner: new Warner(log, emitter, () => 1),
-      life: new Life(),
+      lifecycle: new Lifecycle(),
       core: { driver },
       emitter,
     } as never,

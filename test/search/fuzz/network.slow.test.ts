@@ -9,7 +9,7 @@ import { DialerHandshake, ListenerHandshake } from '../../../src/peer/handshake/
 import { encodeEnvelope, parseEnvelope } from '../../../src/peer/handshake/handshake-messages.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import { Channel, messageBytesMax } from '../../../src/tools/observer/channel.ts';
-import { isQuestion, type Question } from '../../../src/tools/observer/queries.ts';
+import { isQuery, type Query } from '../../../src/tools/observer/queries.ts';
 import { isLocksReport, isMeshReport } from '../../../src/tools/observer/report-shapes.ts';
 import { serviceOf } from '../../../src/tools/observer/service.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
@@ -91,7 +91,7 @@ test('a mutated observer request is rejected, or handled without logging an erro
   await world.run(b.acquire('x'));
   const service = serviceOf(peerParts.get(a) ?? expect.unreachable());
   const selection = { name: 'x', search: '', limit: 100 };
-  const questions: Question[] = [
+  const questions: Query[] = [
     { type: 'mesh', probe: false, waitMs: 100 },
     { type: 'locks', selection, waitMs: 100 },
     { type: 'steal', name: 'y', waitMs: 100 },
@@ -104,7 +104,7 @@ test('a mutated observer request is rejected, or handled without logging an erro
     runs: 300,
     async accepts(bytes) {
       const question = await unlessRefused(SyntaxError, () => JSON.parse(`${Buffer.from(bytes)}`));
-      if (!isQuestion(question)) return false;
+      if (!isQuery(question)) return false;
       await world.run(service.answer(question, 'an observer'), 1_000);
       expect(error).not.toHaveBeenCalled();
       return true;
@@ -151,7 +151,7 @@ async function receive<T>(
     runtime: new World().runtime('o'),
     partBytes: 16 * 1024,
     receivedBytesMax: messageBytesMax,
-    questionsMax: 0,
+    queriesMax: 0,
     send() {},
     answer: () => Promise.resolve(undefined),
     onMalformed() {},

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
-import { fewest } from '../../../src/sim/run/shrink.ts';
+import { shrinkList } from '../../../src/sim/run/shrink.ts';
 import { formatToken, parseToken } from '../../../src/sim/run/sim-token.ts';
 import { smallPlan } from '../../support/small-plan.ts';
 
@@ -239,7 +239,7 @@ describe('fewest()', () => {
   ])('shrinks a list to %j', async (needed, triesMax) => {
     let tries = 0;
     const items = Array.from({ length: 16 }, (_, index) => index);
-    const found = await fewest(
+    const found = await shrinkList(
       items,
       async (some) => {
         tries += 1;

@@ -14,7 +14,7 @@ const claimsOf = (names: string): string => {
 function channelOfLink() {
   const [answer, onMalformed, send] = [vi.fn(async () => true), vi.fn(), vi.fn()];
   const runtime = { monotonic: () => 0, wall: () => 0, setTimer: () => ({ cancel() {} }) };
-  const limits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, questionsMax: 8 };
+  const limits = { partBytes: 32 * 1024, receivedBytesMax: messageBytesMax, queriesMax: 8 };
   const channel = new Channel({ ...limits, runtime, answer, onMalformed, send });
   const parse = vi.spyOn(JSON, 'parse');
   onTestFinished(() => parse.mockRestore());

@@ -38,7 +38,7 @@ async function measure(name: string): Promise<void> {
     runtime: { monotonic: () => 0, wall: () => 0, setTimer: () => ({ cancel() {} }) },
     partBytes: 32_768,
     receivedBytesMax: messageBytesMax,
-    questionsMax: 1,
+    queriesMax: 1,
     send() {},
     answer: async () => true,
     onMalformed: () => console.log('malformed'),

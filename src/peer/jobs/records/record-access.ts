@@ -90,7 +90,7 @@ export function claimOn(name: string, shownAs: string): ClaimRequest {
  * Acquires a record's lock, uses it, and releases it. The lock may be lost midway, for example when
  * a voter restarts, so errors that `isTransient` accepts are retried a few times (rule 15.1).
  */
-export async function withLock<T>(
+export async function retryUnderRecordLock<T>(
   take: (attempt: number) => HeldLock | Promise<HeldLock>,
   use: (lock: HeldLock) => Promise<T>,
   isTransient: (error: unknown) => boolean,

@@ -1,7 +1,7 @@
 /** Converts Unix, Spring, Quartz and AWS EventBridge cron expressions to patterns for croner. */
 
 import { describeValue } from '../../api/words.ts';
-import { refuse } from '../../options/checks.ts';
+import { throwInvalid } from '../../options/checks.ts';
 
 export interface CronExpression {
   /** Five fields, six that begin with the second, or a nickname such as `@daily`. */
@@ -43,7 +43,7 @@ export function expressionOf(when: unknown): CronExpression {
     );
   }
   if (pattern.startsWith('cron('))
-    refuse(act, 'an AWS expression must not be wrapped in cron(...)', when);
+    throwInvalid(act, 'an AWS expression must not be wrapped in cron(...)', when);
   if (!cronShape.test(pattern)) {
     throw new TypeError(
       `Cannot ${act}: ${describeValue(when)} is not a valid schedule. Use a cron expression with ` +

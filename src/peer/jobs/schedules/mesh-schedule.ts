@@ -129,7 +129,7 @@ export class MeshSchedule implements RunnableSchedule {
         if (this.#stop.signal.aborted) return;
         const { due } = timetable(runtime.wall());
         if (due <= this.#calledAt && quietErrors > 0) quietErrors -= 1;
-        else warner.warnSeldom(blockedWarning(this.name, due, error), 'blocked');
+        else warner.warnThrottled(blockedWarning(this.name, due, error), 'blocked');
         sleep = { ms: blockedMs, until: never };
       }
     }
@@ -168,9 +168,9 @@ export class MeshSchedule implements RunnableSchedule {
   }
 
   #stoppedError(): Error {
-    const { life } = this.#context;
+    const { lifecycle } = this.#context;
     const cannot = `Cannot run ${describeNames([this.name])}`;
-    if (life.state !== 'open') return life.closedError(cannot);
+    if (lifecycle.state !== 'open') return lifecycle.closedError(cannot);
     const message = `${cannot}: the job was stopped. Call peer.schedule() to restart it`;
     return new DOMException(message, 'InvalidStateError');
   }
@@ -205,7 +205,7 @@ export class MeshSchedule implements RunnableSchedule {
     this.#stop.signal.throwIfAborted();
     const { due, next } = this.#job.timetable(runtime.wall());
     const reminder = whileOverdue(runtime, next, () => {
-      warner.warnSeldom(waitingWarning(this.name, due), 'waiting');
+      warner.warnThrottled(waitingWarning(this.name, due), 'waiting');
     });
     try {
       return await calls.obtain(this.#claim());
@@ -222,7 +222,7 @@ export class MeshSchedule implements RunnableSchedule {
       maxHoldMs: this.#job.maxHoldMs,
       lingerMs: 0,
       signal: this.#stop.signal,
-      isCampaign: true,
+      isBackground: true,
     };
   }
 

@@ -72,7 +72,7 @@ export class MissedRuns {
     const first = this.#firstMissed(last, due);
     this.#first = {}; // this attempt's record replaces the expected first run
     if (first >= due) return false;
-    warner.warnSeldom(missedWarning(name, first, due), name);
+    warner.warnThrottled(missedWarning(name, first, due), name);
     const wasRunning = last !== null && last.startedAt + (last.end?.afterMs ?? 0) > first;
     runtime.meter?.onOccurrence(name, wasRunning ? 'overlap' : 'too-old');
     return true;

@@ -102,8 +102,8 @@ export class RunFile {
 
   /** Makes a draining peer wait for the pending save. Otherwise, a restart could repeat the run. */
   saveWithinDrain(): void {
-    const { calls, life } = this.#context;
-    if (life.state === 'draining') void calls.drain.include(this.#retryWhileDraining());
+    const { calls, lifecycle } = this.#context;
+    if (lifecycle.state === 'draining') void calls.drain.include(this.#retryWhileDraining());
   }
 
   /** Tries the pending save again, unless it is in progress. Never rejects. */
@@ -141,12 +141,12 @@ export class RunFile {
 
   /** Runs `first`, and then tries each pending save once, including those that arrive meanwhile. */
   #start(first?: () => Promise<unknown>): Promise<void> {
-    const { life, pacer, unsaved } = this.#context;
+    const { lifecycle, pacer, unsaved } = this.#context;
     const run = async (): Promise<void> => {
       // After a read, the holder decides anew what to save.
       let tried = first && this.#pending;
       await first?.();
-      while (this.#pending !== null && this.#pending !== tried && life.state !== 'closed') {
+      while (this.#pending !== null && this.#pending !== tried && lifecycle.state !== 'closed') {
         tried = this.#pending;
         const isDone = await this.#write(tried);
         tried.hasFailed = !isDone;

@@ -47,7 +47,7 @@ export class RunHistory {
 
   /** Passes the history on to the next mesh, if this peer is one of the last voters on its host. */
   writeNote(): Promise<void> | undefined {
-    if (this.#formedAt === Infinity || this.#context.life.failure !== undefined) return;
+    if (this.#formedAt === Infinity || this.#context.lifecycle.failure !== undefined) return;
     return this.note?.write((inherited) => this.#completeSince(inherited));
   }
 

@@ -178,7 +178,7 @@ export class SavedRuns {
   async #flushAll(): Promise<void> {
     this.#isFlushing = true;
     for (const [hash, { job, older, target }] of this.#unflushed) {
-      if (this.#context.life.state === 'closed') break;
+      if (this.#context.lifecycle.state === 'closed') break;
       this.#unflushed.delete(hash);
       try {
         await this.#directory.flush(`${hash}/${target}`);
@@ -228,7 +228,7 @@ export class SavedRuns {
   }
 
   warnUnsaved(job: string, error: unknown): void {
-    this.#context.warner.warnSeldom(unsavedWarning(job, this.#directory.path, error), 'unsaved');
+    this.#context.warner.warnThrottled(unsavedWarning(job, this.#directory.path, error), 'unsaved');
   }
 }
 

@@ -49,7 +49,7 @@ export class ScheduleRecord {
     this.#failedReads = log?.unreadable ? this.#failedReads + 1 : 0;
     if (log?.unreadable) {
       const { error, path } = log.unreadable;
-      warner.warnSeldom(unreadableWarning(this.#job.name, path, error), 'unreadable');
+      warner.warnThrottled(unreadableWarning(this.#job.name, path, error), 'unreadable');
     }
     const { outcome, record } = await records.read(lock, this.#name, signal);
     if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);

@@ -109,7 +109,7 @@ export class ScheduleRunner {
         return { ms: Math.min(step.ms, againMs, this.#record.file?.saveAgainMs ?? never), until };
       }
       case 'postponed':
-        warner.warnSeldom(postponedWarning(step.by), 'postponed');
+        warner.warnThrottled(postponedWarning(step.by), 'postponed');
         return { ms: never, until };
       case 'record-end':
         await this.#recordEnd(lock, this.#withEnd(stepContext, step.of, ageMs));
@@ -199,7 +199,7 @@ export class ScheduleRunner {
 
   /** Runs the work. Resolves as soon as the lock is lost, even if the work continues. */
   async #work(stepContext: StepContext, run: Attempt): Promise<Attempt> {
-    const { calls, life, options, runtime, warner } = this.#context;
+    const { calls, lifecycle, options, runtime, warner } = this.#context;
     const { name, work } = this.#job;
     const { attempt, fire, next } = run;
     const startedMs = runtime.monotonic();
@@ -223,7 +223,7 @@ export class ScheduleRunner {
       return { ...run, end: { outcome: 'succeeded', afterMs: tookMs() } };
     } catch (error) {
       // The shutdown may cause a failure during the drain, so count an interruption (rule 15.21).
-      const interruptions = (run.interruptions ?? 0) + (life.state === 'open' ? 0 : 1);
+      const interruptions = (run.interruptions ?? 0) + (lifecycle.state === 'open' ? 0 : 1);
       const failed = { ...run, interruptions };
       const message = this.#reportFailure(stepContext, failed, error);
       if (working && !lock.held) this.#warnIfOverlapping(stepContext, failed, working);
@@ -297,7 +297,7 @@ export class ScheduleRunner {
     const { fire: due, startedAt } = run;
     if (this.#missed.reportSkipped(last, due) || manual !== null) return;
     if (due > calledAt && startedAt - due > mesh.options.leaseMs) {
-      warner.warnSeldom(delayedWarning(run));
+      warner.warnThrottled(delayedWarning(run));
     } else if (last === null && due <= calledAt && savedRuns === null && !options.isAlone) {
       if (this.#job.catchUpMs !== null) warner.warn(noHistoryWarning(run));
     }

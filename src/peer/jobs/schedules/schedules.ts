@@ -7,7 +7,14 @@ import type { RunnableSchedule } from '../../api/schedule.ts';
 import { describeNames } from '../../api/words.ts';
 import { isAmount } from '../../codec/shapes.ts';
 import { maxHoldOf } from '../../locks/lock-request.ts';
-import { lockName, msOf, nameOf, optionsOf, refuse, requireWork } from '../../options/checks.ts';
+import {
+  lockName,
+  msOf,
+  nameOf,
+  optionsOf,
+  requireWork,
+  throwInvalid,
+} from '../../options/checks.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { JobContext } from '../records/record-access.ts';
 import { CrashRetries } from './crash-retries.ts';
@@ -86,9 +93,9 @@ export class Schedules {
       retryDelayMs: retryDelayOf(retryDelay),
       stoppedAt: this.#stoppedAt.get(name) ?? Infinity,
     };
-    const { life } = this.#context;
+    const { lifecycle } = this.#context;
     const cannot = `Cannot ${act} ${describeNames([name])}`;
-    if (life.state !== 'open') throw life.closedError(cannot);
+    if (lifecycle.state !== 'open') throw lifecycle.closedError(cannot);
     if (this.#byName.has(name)) {
       throw new TypeError(
         `${cannot}: this peer already has a schedule with that name. Choose a different name, ` +
@@ -116,9 +123,9 @@ export class Schedules {
 
   /** Waits for the backlog of a slow disk, unless the drain was long enough (rule 15.26). */
   async finishSaves(): Promise<void> {
-    const { life, runtime, unsaved, warner } = this.#context;
+    const { lifecycle, runtime, unsaved, warner } = this.#context;
     const saving = Promise.all([...unsaved.values()].map((file) => file.finish()));
-    const ms = Math.max(0, finishMs - life.drainMs);
+    const ms = Math.max(0, finishMs - lifecycle.drainMs);
     await wait({ runtime, ms }, (resolve) => void saving.then(resolve));
     if (unsaved.size > 0) warner.warn(unsavedAtCloseWarning(unsaved.size));
   }
@@ -137,7 +144,7 @@ export class Schedules {
       return { type: 'job-time', message, job };
     };
     const ofWeekday = ambiguityOf(when);
-    if (ofWeekday !== null) warner.warnSeldom(warningOf(ofWeekday), `${when}`);
+    if (ofWeekday !== null) warner.warnThrottled(warningOf(ofWeekday), `${when}`);
     const ofDays = dayAmbiguityOf(when);
     if (ofDays !== null) warner.warn(warningOf(ofDays));
   }
@@ -167,10 +174,10 @@ function untilSettled(start: () => Promise<void>): () => Promise<void> | null {
 
 function retriesOf(retries: unknown): number {
   if (typeof retries === 'number' && Number.isSafeInteger(retries) && retries >= 0) return retries;
-  return refuse(act, 'the "retries" option must be a non-negative integer', retries);
+  return throwInvalid(act, 'the "retries" option must be a non-negative integer', retries);
 }
 
 function retryDelayOf(ms: unknown): number {
   if (isAmount(ms)) return ms;
-  return refuse(act, 'retryDelay must be a finite, non-negative number of milliseconds', ms);
+  return throwInvalid(act, 'retryDelay must be a finite, non-negative number of milliseconds', ms);
 }

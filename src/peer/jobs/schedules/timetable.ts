@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module';
 import type * as Croner from 'croner';
 import { describeValue, messageOf } from '../../api/words.ts';
-import { refuse } from '../../options/checks.ts';
+import { throwInvalid } from '../../options/checks.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
 import { type CronExpression, expressionOf } from './cron-dialects.ts';
 
@@ -39,7 +39,11 @@ export function timetableOf(when: unknown, timezone: unknown, now: number): Time
 
 function intervalTable(ms: number, timezone: unknown): Timetable {
   if (!Number.isInteger(ms) || ms < intervalMsMin || ms > intervalMsMax) {
-    refuse(act, `an interval must be an integer from ${intervalMsMin} to 10^12 milliseconds`, ms);
+    throwInvalid(
+      act,
+      `an interval must be an integer from ${intervalMsMin} to 10^12 milliseconds`,
+      ms,
+    );
   }
   if (timezone !== undefined) {
     throw new TypeError(
@@ -57,7 +61,7 @@ function zoneOf(timeZone: unknown): Croner.CronOptions {
   // Use an offset for UTC, so that the process does not have to load the time zone data.
   if (timeZone === undefined) return { utcOffset: 0 };
   if (typeof timeZone === 'string' && isZone(timeZone)) return { timezone: timeZone };
-  return refuse(
+  return throwInvalid(
     act,
     `the "timezone" option must be an IANA time zone name such as 'Europe/Berlin'`,
     timeZone,

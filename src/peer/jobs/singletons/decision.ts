@@ -15,7 +15,7 @@ import { downgradeToShared } from '../../../protocol/model/resources.ts';
 import { LockLostError, NoQuorumError, PeerClosedError } from '../../api/errors.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import type { ClaimRequest } from '../../locks/lock-request.ts';
-import { claimOn, type JobContext, withLock } from '../records/record-access.ts';
+import { claimOn, type JobContext, retryUnderRecordLock } from '../records/record-access.ts';
 import { recordName } from '../records/record-names.ts';
 import type { JobCall, Verdict } from './job-call.ts';
 import { noRoomError, ownClockWarning, type Skip, skippedWarning } from './job-warnings.ts';
@@ -55,7 +55,7 @@ export class Decision {
     });
     // The holder has probably won. A shared lock lets all losers learn that concurrently.
     if (!uncontendedLock && (await this.#findRun(await this.#waitFor(shared(claim))))) return null;
-    return await withLock(
+    return await retryUnderRecordLock(
       (attempt) => (attempt === 1 && uncontendedLock) || this.#waitFor(claim),
       (lock) => this.#decide(lock),
       isTransient,
@@ -237,7 +237,7 @@ export class Decision {
   #skip(reason: Skip): null {
     const { occurrence, job } = this.#call;
     const { runtime, warner } = this.#context;
-    warner.warnSeldom(skippedWarning(job.name, occurrence, reason), `${reason} ${job.name}`);
+    warner.warnThrottled(skippedWarning(job.name, occurrence, reason), `${reason} ${job.name}`);
     runtime.meter?.onOccurrence(job.name, reason === 'late' ? 'too-old' : reason);
     return null;
   }

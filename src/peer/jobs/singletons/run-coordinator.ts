@@ -3,12 +3,19 @@
 import { nameBytesMax } from '../../../protocol/model/resources.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../../api/singleton.ts';
 import { isClosedByProgram } from '../../events/unawaited.ts';
-import { flagOf, isMs, type NameKind, nameOf, optionsOf, refuse } from '../../options/checks.ts';
+import {
+  flagOf,
+  isMs,
+  type NameKind,
+  nameOf,
+  optionsOf,
+  throwInvalid,
+} from '../../options/checks.ts';
 import { after } from '../../runtime/alarm.ts';
 import { timeOfIso } from '../../runtime/iso-time.ts';
 import { keptMs } from '../records/record-access.ts';
 import type { JobOccurrence } from './job-call.ts';
-import type { Jobs } from './singletons.ts';
+import type { Singletons } from './singletons.ts';
 
 const cronPrefix = 'cron:';
 
@@ -23,10 +30,10 @@ const overdueMax = 10;
 
 /** @throws `TypeError` for an invalid option */
 export function createRunCoordinator(
-  jobs: Jobs,
+  singletons: Singletons,
   options: RunCoordinatorOptions | undefined,
 ): RunCoordinator {
-  const { core, life, runtime } = jobs.context;
+  const { core, lifecycle, runtime } = singletons.context;
   const act = 'create a run coordinator';
   const { overlap: given = true } = optionsOf(options, act, ['overlap']);
   const overlap = flagOf(given, 'overlap', act);
@@ -38,11 +45,11 @@ export function createRunCoordinator(
     shouldRun: async (key, ttlMs) => {
       const lockName = `${cronPrefix}${nameOf(key, cronKey)}`;
       if (!isMs(ttlMs))
-        return refuse('run', 'ttlMs must be a non-negative number of milliseconds', ttlMs);
+        return throwInvalid('run', 'ttlMs must be a non-negative number of milliseconds', ttlMs);
       const { occurrence, name } = partsOf(lockName);
       const job = { name, rememberMs: keptMs(ttlMs), overlap };
-      const wasOpen = life.state === 'open';
-      const run = await jobs.begin({ job, occurrence, lockName }).catch((error: unknown) => {
+      const wasOpen = lifecycle.state === 'open';
+      const run = await singletons.begin({ job, occurrence, lockName }).catch((error: unknown) => {
         if (wasOpen && isClosedByProgram(error)) return null;
         throw error;
       });
@@ -74,7 +81,7 @@ export function createRunCoordinator(
       running.set(key, complete);
       // A closing peer waits for `onComplete`.
       stopListening = run.lock.grant.whenEnded(() =>
-        life.state === 'open' ? complete() : cancel?.(),
+        lifecycle.state === 'open' ? complete() : cancel?.(),
       );
       return true;
     },

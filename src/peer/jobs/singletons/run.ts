@@ -219,7 +219,8 @@ export function startRun(
   onRun(started);
   // Warn only after the work has started, because a warning listener may close the peer.
   const lateMs = Math.round(startedMs - start.at);
-  if (lateMs > mesh.options.leaseMs) warner.warnSeldom(lateWarning(job.name, occurrence, lateMs));
+  if (lateMs > mesh.options.leaseMs)
+    warner.warnThrottled(lateWarning(job.name, occurrence, lateMs));
   return started;
 }
 

@@ -26,8 +26,8 @@ import {
   type NameKind,
   nameOf,
   recordOf,
-  refuse,
   requireWork,
+  throwInvalid,
 } from '../../options/checks.ts';
 import { wait } from '../../runtime/wait.ts';
 import { type JobContext, keptMs } from '../records/record-access.ts';
@@ -60,7 +60,7 @@ const occurrenceNameKind: NameKind = Object.freeze({
 /** Limits for a burst, which starts when `size` jobs are undecided (rule 15.11). */
 const burst = { size: 16, checkEveryMs: 25, waitMsMax: 2_000 };
 
-export class Jobs {
+export class Singletons {
   readonly context: JobContext;
   readonly #locks: RunLocks;
   /** Keyed by job name, because an application may create a new singleton for each occurrence. */
@@ -125,7 +125,7 @@ export class Jobs {
     const { occurrence, job } = of;
     if (occurrence.kind !== 'untimed' && typeof occurrence.value === 'number') {
       if (occurrence.value > runtime.wall() + aheadMsMax)
-        warner.warnSeldom(futureWarning(job.name, occurrence), job.name);
+        warner.warnThrottled(futureWarning(job.name, occurrence), job.name);
     }
     const call = createCall(this.context, of, this.#useTally(job.name));
     const decision = new Decision(this.context, call, { locks: this.#locks, onRun });
@@ -178,7 +178,7 @@ export class Jobs {
    * because a `CallTally` needs the calls in order, or else the delay for a burst.
    */
   #queue({ occurrence, recordName, start }: JobCall): Promise<unknown> | undefined {
-    if (this.context.life.state !== 'open') return this.#latest.get(recordName);
+    if (this.context.lifecycle.state !== 'open') return this.#latest.get(recordName);
     // String IDs often arrive as a steady stream, so they form no burst. Calls also must not wait
     // in a mesh with a version 2 peer, which may release its lock in the meantime.
     const isBurst =
@@ -205,8 +205,8 @@ export class Jobs {
    * crashed holder keeps its locks for a lease.
    */
   async #untilUnlocked(): Promise<void> {
-    const { core, life, runtime } = this.context;
-    for (let ms = burst.checkEveryMs; life.state === 'open'; ms += burst.checkEveryMs) {
+    const { core, lifecycle, runtime } = this.context;
+    for (let ms = burst.checkEveryMs; lifecycle.state === 'open'; ms += burst.checkEveryMs) {
       await wait({ runtime, ms: burst.checkEveryMs });
       const names = this.#burst?.names ?? [];
       // Count checks instead of reading the clock, so that a busy peer waits longer.
@@ -231,7 +231,7 @@ export function isPerAlways(work: unknown, options: unknown): work is LeaderCall
   requireWork(work, act);
   const per = isRecord(options) ? options.per : options;
   if (per !== 'fire' && per !== 'always') {
-    refuse(act, `the "per" option must be 'fire' or 'always'`, per);
+    throwInvalid(act, `the "per" option must be 'fire' or 'always'`, per);
   }
   return per === 'always';
 }

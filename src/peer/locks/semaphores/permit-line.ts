@@ -187,9 +187,9 @@ export class PermitLine implements CallHandler {
    * busy or paused, which is not worth it for an occasional call.
    */
   #onEmptied(hasWaited: boolean): void {
-    const { life, runtime } = this.#context;
+    const { lifecycle, runtime } = this.#context;
     const mayKeep = this.#asked.size > cheapClaimsMax && this.#failed.size === 0;
-    if (!mayKeep || life.state !== 'open') return this.#stopAsking();
+    if (!mayKeep || lifecycle.state !== 'open') return this.#stopAsking();
     const now = runtime.monotonic();
     if (hasWaited) {
       if (now < this.#waitedAt + keepMs) this.#keepsUntil = now + keepMs;

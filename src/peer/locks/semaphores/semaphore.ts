@@ -8,7 +8,7 @@ import { nameBytesMax } from '../../../protocol/model/resources.ts';
 import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../../api/semaphore.ts';
 import { isRecord } from '../../codec/shapes.ts';
 import { unawaited } from '../../events/unawaited.ts';
-import { callbackOf, nameOf, refuse, requireWork } from '../../options/checks.ts';
+import { callbackOf, nameOf, requireWork, throwInvalid } from '../../options/checks.ts';
 import type { Calls } from '../calls.ts';
 import type { HeldLock } from '../held-lock.ts';
 import {
@@ -32,7 +32,11 @@ export class MeshSemaphore implements Semaphore {
   /** @throws `TypeError` for an invalid name or number */
   constructor(calls: Calls, name: string, permits: number) {
     if (!Number.isInteger(permits) || permits < 1 || permits > permitsMax) {
-      refuse(act, `the number of permits must be an integer from 1 to ${permitsMax}`, permits);
+      throwInvalid(
+        act,
+        `the number of permits must be an integer from 1 to ${permitsMax}`,
+        permits,
+      );
     }
     // Leave room for the slot number, which is appended to the name.
     const bytesMax = nameBytesMax - `#${Math.max(10, permits - 1)}`.length;

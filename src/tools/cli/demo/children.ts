@@ -15,12 +15,12 @@ export class Child {
   readonly #process: ChildProcess;
   #mayExit = false;
 
-  constructor(setup: WorkerSetup, onNews: (news: WorkerMessage) => void) {
+  constructor(setup: WorkerSetup, onMessage: (message: WorkerMessage) => void) {
     // Pass the setup in the environment, because other users can read a process's arguments.
     const env = { ...process.env, DEMO_SETUP: JSON.stringify(setup) };
     const stdio = ['pipe', process.stderr, process.stderr, 'ipc'] as const;
     this.#process = fork(process.argv[1] ?? '', ['demo-worker'], { env, stdio: [...stdio] });
-    this.#process.on('message', (news) => onNews(news as WorkerMessage));
+    this.#process.on('message', (message) => onMessage(message as WorkerMessage));
     this.#process.once('exit', (code, signal) => {
       running.delete(this.#process);
       if (!this.#mayExit) fail(new Error(`a worker exited with ${signal ?? `code ${code}`}`));
