@@ -42,8 +42,7 @@ const adapters = { 'fast-check': 'src/sim/fast-check.ts', vitest: 'src/sim/vites
 const adapterFiles = /^src\/sim\/(\w+\/)?(fast-check|lock-commands|plan-arbitrary|vitest)\./;
 const meshFiles = /^(src\/(peer|protocol)|node_modules\/msgpackr)\//;
 /** Files that only Kubernetes discovery needs. They are loaded on demand. */
-const kubernetesFiles =
-  /^src\/peer\/sources\/(container-start|kubernetes|kubernetes-api|pod-objects)\./;
+const kubernetesFiles = /^src\/peer\/sources\/(kubernetes|kubernetes-api|pod-objects)\./;
 /**
  * Files that only the adapters need. They get their own chunk, which `lockmesh/sim` does not load.
  */

@@ -7,7 +7,7 @@ import { printable } from '../api/printable.ts';
 import { isError } from '../api/words.ts';
 import { wallNow } from '../runtime/node-runtime.ts';
 import type { StepWatcher } from '../runtime/runtime.ts';
-import { printableFields } from './printable-fields.ts';
+import { loggedError } from './logged-error.ts';
 
 /** Adds the peer's fields, escapes hidden characters, and ignores a logger that throws. */
 export class Log {
@@ -91,3 +91,17 @@ function write(line: string): void {
 }
 
 function ignore(): void {}
+
+/** @param fields plain data from lockmesh, except for `err`, which may be any thrown value */
+function printableFields(fields: object): object {
+  const entries = Object.entries(fields).map(([key, value]) => {
+    return [printable(key), key === 'err' ? loggedError(value) : printableValue(value)];
+  });
+  return Object.fromEntries(entries);
+}
+
+function printableValue(value: unknown): unknown {
+  if (typeof value === 'string') return printable(value);
+  if (typeof value !== 'object' || value === null) return value;
+  return Array.isArray(value) ? value.map(printableValue) : printableFields(value);
+}

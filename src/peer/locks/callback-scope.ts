@@ -8,12 +8,11 @@ import { describeNames, describeValue, messageOf } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { throwInvalid } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
+import { isCausedByAbort, workThrew } from './abort-reasons.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
-import { isCausedByAbort } from './caused-by-abort.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
-import { workThrew } from './work-ended.ts';
 
 /** Maximum call sites captured per second. Each adds about a quarter to the cost of a lock. */
 const sampledMax = 1_000;

@@ -8,10 +8,13 @@ import { describeMs } from '../api/words.ts';
 import { describeSource } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';
 import { wallNow } from '../runtime/node-runtime.ts';
-import { containerStart } from './container-start.ts';
 import { fetchPods, type PodQuery } from './kubernetes-api.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import { podNameIn, readAccountFile } from './service-account.ts';
+import { readProc } from './system-files.ts';
+
+/** Length of a clock tick in /proc, which is the same on all Linux platforms. */
+const tickMs = 10;
 
 /** Read once, because the wall clock may jump later. */
 const startedAt = containerStart(wallNow());
@@ -79,4 +82,18 @@ function whyUnlisted(self: Pod | undefined, selector: string, port: number): str
   return (
     address && `this pod is listed at ${address}, but this peer has a different address. ${fix}`
   );
+}
+
+/**
+ * Returns when this process's container started, on the host's wall clock (rule 13.19). That is the
+ * start time of PID 1, which may be npm or a shell.
+ *
+ * @returns a time before this container's start if containers share a PID namespace, or -Infinity
+ * if /proc has no value
+ */
+export function containerStart(wall: number): number {
+  // The start time is field 22. Skip the program name in parentheses, which may contain spaces.
+  const ticks = Number(readProc('1/stat').split(') ').at(-1)?.split(' ')[19]);
+  const ageMs = 1_000 * Number.parseFloat(readProc('uptime')) - ticks * tickMs;
+  return ticks > 0 && ageMs >= 0 ? wall - ageMs - tickMs : -Infinity;
 }

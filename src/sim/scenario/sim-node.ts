@@ -2,7 +2,7 @@
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
 import type { Peer } from '../../peer/api/peer.ts';
-import { isCausedByAbort } from '../../peer/locks/caused-by-abort.ts';
+import { isCausedByAbort } from '../../peer/locks/abort-reasons.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import type { NodeSizes } from '../../protocol/node.ts';
 import { functionOf, knownOptions, msOf, wordOf } from '../argument-checks.ts';

@@ -1,10 +1,10 @@
 /** Implements `lockmesh doctor --discover`: queries every listed address, then checks the mesh. */
 
 import { findPid } from '../../peer/sources/directory-listeners.ts';
-import { hasQuorum } from '../observer/has-quorum.ts';
 import { ObserverError } from '../observer/observer.ts';
 import { RemoteObserver } from '../observer/remote-observer.ts';
 import type { PeerReport } from '../observer/report.ts';
+import { hasQuorum } from '../observer/report-predicates.ts';
 import { isInformative } from '../observer/session.ts';
 import { Survey, type SurveySetup } from '../observer/survey.ts';
 import {

@@ -4,9 +4,9 @@
  */
 
 import { messageOf } from '../../peer/api/words.ts';
-import { isTroubled } from '../observer/is-troubled.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { JobReport, PlannedJob } from '../observer/report.ts';
+import { isTroubled } from '../observer/report-predicates.ts';
 import {
   describeTrouble,
   hasRun,

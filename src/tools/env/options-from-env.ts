@@ -12,7 +12,6 @@ import { resolveOptions } from '../../peer/options/resolve-options.ts';
 import { simulatorHooks } from '../../peer/runtime/simulator-hooks.ts';
 import { secretsFromEnv, tlsFromEnv } from './access-from-env.ts';
 import { discoveryFromEnv } from './discovery-from-env.ts';
-import { warnOfMissingUnits } from './missing-units.ts';
 import {
   type Environment,
   type Parser,
@@ -208,4 +207,26 @@ function variableToFix(field: string, env: Environment): string {
   // An error about `lease` can also mean that the lease is too short for `prepareTimeout`.
   const isTimeout = field === 'lease' && !env.LOCKMESH_LEASE && env.LOCKMESH_PREPARE_TIMEOUT;
   return isTimeout ? 'LOCKMESH_PREPARE_TIMEOUT' : variableOf(field);
+}
+
+/** The smallest plausible value of each variable, in milliseconds. */
+const plausibleMsMin = {
+  LOCKMESH_DEADLOCK_PROBE_AFTER: 100,
+  LOCKMESH_DISCOVERY_DELAY: 1_000,
+  LOCKMESH_LEASE: 1_000,
+  LOCKMESH_LINGER: 100,
+  LOCKMESH_MAX_CLOCK_AHEAD: 10_000,
+  LOCKMESH_PREPARE_TIMEOUT: 100,
+};
+
+/** Warns about a duration that has no unit, and probably means seconds. */
+function warnOfMissingUnits(env: Environment): void {
+  for (const [variable, min] of Object.entries(plausibleMsMin)) {
+    const ms = Number(env[variable]);
+    if (ms > 0 && ms < min) {
+      const fix = `Use ${ms}s for seconds, or ${ms}ms for milliseconds`;
+      // Use a process warning, because there is no peer or logger yet.
+      process.emitWarning(`Check ${variable}: ${ms} means ${ms} ms. ${fix}.`);
+    }
+  }
 }

@@ -6,7 +6,6 @@
 import { isAmount, type Shape } from '../../peer/codec/shapes.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import { lockName, nameOf } from '../../peer/options/checks.ts';
-import { hasQuorum } from './has-quorum.ts';
 import {
   type JobsOptions,
   type LocksOptions,
@@ -16,6 +15,7 @@ import {
 } from './observer.ts';
 import { listQueryOf, meshQueryOf, peerWaitMsFor, type Query } from './queries.ts';
 import type { JobsReport, LocksReport, MeshReport, StealReport } from './report.ts';
+import { hasQuorum } from './report-predicates.ts';
 import { isJobsReport, isLocksReport, isMeshReport, isStealReport } from './report-shapes.ts';
 import { isInformative, Session } from './session.ts';
 import { Survey, type SurveySetup } from './survey.ts';

@@ -11,10 +11,10 @@ import type { Timer } from '../../peer/runtime/runtime.ts';
 import { wait } from '../../peer/runtime/wait.ts';
 import { KubernetesError } from '../../peer/sources/service-account.ts';
 import type { LookUpResult } from '../../protocol/discovery/own-state.ts';
-import { hasQuorum } from './has-quorum.ts';
 import { ObserverError } from './observer.ts';
 import { peerWaitMsFor } from './queries.ts';
 import type { FaultCode, PeerReport } from './report.ts';
+import { hasQuorum } from './report-predicates.ts';
 import { isMeshReport, isPeerReport } from './report-shapes.ts';
 import { isInformative, Session } from './session.ts';
 

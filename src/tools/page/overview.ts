@@ -1,8 +1,8 @@
 /** Builds the dashboard's overview of the mesh, with the same wording as the CLI. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
-import { hasQuorum } from '../observer/has-quorum.ts';
 import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import { hasQuorum } from '../observer/report-predicates.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';

@@ -4,8 +4,8 @@
  */
 
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
-import { hasQuorum } from '../observer/has-quorum.ts';
 import type { MeshReport } from '../observer/report.ts';
+import { hasQuorum } from '../observer/report-predicates.ts';
 import { isUnresponsive, reportingPeers } from './findings-model.ts';
 
 /** Returns the addresses that a voter finds unresponsive and that belong to no reported peer. */

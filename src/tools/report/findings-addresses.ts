@@ -10,9 +10,9 @@ import {
 } from '../../peer/discovery/explanations.ts';
 import { isSameSource } from '../../peer/discovery/service.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
-import { hasQuorum } from '../observer/has-quorum.ts';
 import type { ObserverError } from '../observer/observer.ts';
 import type { MeshReport, PeerReport } from '../observer/report.ts';
+import { hasQuorum } from '../observer/report-predicates.ts';
 import type { QueriedAddress } from '../observer/survey.ts';
 import { unresponsiveAddresses } from './absences.ts';
 import { harms, isDirectorySource } from './findings-discovery.ts';

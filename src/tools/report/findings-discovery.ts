@@ -3,8 +3,8 @@
 import type { DiscoveryStatus } from '../../peer/api/status.ts';
 import { describeList } from '../../peer/api/words.ts';
 import { listingFixes, portFix, zoneFix } from '../../peer/discovery/explanations.ts';
-import { hasQuorum } from '../observer/has-quorum.ts';
 import type { PeerReport } from '../observer/report.ts';
+import { hasQuorum } from '../observer/report-predicates.ts';
 import { type Finding, formatPeers } from './findings-model.ts';
 import { formatDuration } from './text.ts';
 

@@ -2,8 +2,8 @@
 
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList } from '../../peer/api/words.ts';
-import { isTroubled } from '../observer/is-troubled.ts';
 import type { JobReport, JobsReport, PlannedJob } from '../observer/report.ts';
+import { isTroubled } from '../observer/report-predicates.ts';
 import { formatCount, formatDuration, formatMoment } from './text.ts';
 
 export interface JobCells {

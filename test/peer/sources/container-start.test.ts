@@ -1,10 +1,10 @@
 /** The start time of a process's container (rule 13.19). */
 
 import { expect, test, vi } from 'vitest';
-import { containerStart } from '../../../src/peer/sources/container-start.ts';
+import { containerStart } from '../../../src/peer/sources/kubernetes.ts';
 import { readProc } from '../../../src/peer/sources/system-files.ts';
 
-vi.mock('../../../src/peer/sources/system-files.ts');
+vi.mock('../../../src/peer/sources/system-files.ts', { spy: true });
 
 const statOf = (ticks: number): string =>
   `1 (npm (run) start) S 0 1 1 0 -1 4194560 903 0 0 0 2 1 0 0 20 0 7 0 ${ticks} 73216000 11220`;

@@ -1,4 +1,6 @@
-/** Distinguishes work that stopped because of its signal from work that failed while stopping. */
+/** Builds the abort reasons of a work function's signal, and recognizes them in errors. */
+
+import { describeNames } from '../api/words.ts';
 
 /**
  * The names and codes with which libraries report an abort without its reason: Node, axios, got,
@@ -31,4 +33,17 @@ export function isCausedByAbort(error: unknown, reasons: readonly unknown[], dep
     // A getter on the thrown value threw.
     return false;
   }
+}
+
+/** Work that has returned or thrown may have left tasks running, which this reason stops. */
+export function workReturned(names: readonly string[]): DOMException {
+  return new DOMException(`The work function for ${describeNames(names)} returned`, 'AbortError');
+}
+
+export function workThrew(names: readonly string[], error: unknown): DOMException {
+  const message = `The work function for ${describeNames(names)} threw an error`;
+  const reason = new DOMException(message, 'AbortError');
+  // The `DOMException` of jsdom and happy-dom has no `cause` option.
+  Object.defineProperty(reason, 'cause', { value: error, configurable: true, writable: true });
+  return reason;
 }
