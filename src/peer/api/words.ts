@@ -1,7 +1,10 @@
-/** Helpers that inspect errors and format values for messages. This file also runs in a browser. */
+/** Formats values for messages. This file also runs in a browser. */
 
 import { printable } from './printable.ts';
 import { redact } from './redact.ts';
+
+/** Maximum length of a string that is redacted and quoted in a message. */
+export const messageMax = 2_000;
 
 /** Formats a list as `a`, `a and b` or `a, b and c`. */
 export function describeList(items: readonly string[], conjunction: 'and' | 'or' = 'and'): string {
@@ -27,44 +30,6 @@ export function describeValue(value: unknown): string {
   if (typeof value === 'function') return 'a function';
   if (typeof value === 'object' && value !== null) return 'an object';
   return truncate(String(value), 60);
-}
-
-/**
- * Returns whether `value` has the fields of an error. Under Jest, errors created by Node are
- * not instances of the global `Error` class.
- */
-export function isError(value: unknown): value is Error {
-  if (typeof value !== 'object' || value === null) return false;
-  return 'name' in value && 'message' in value && typeof value.message === 'string';
-}
-
-/**
- * Identifies a `DOMException` by its class name, because jsdom and happy-dom define their own
- * `DOMException` class.
- */
-export function isDomException(value: unknown): value is DOMException {
-  return isError(value) && value.constructor?.name === 'DOMException';
-}
-
-/** Returns the `code` of a thrown value, such as `ENOENT`, if it has one. */
-export function codeOf(error: unknown): unknown {
-  return isError(error) && 'code' in error ? error.code : undefined;
-}
-
-/** Maximum length of an error message that is quoted in another message. */
-const messageMax = 2_000;
-
-/** Returns the message of any thrown value. Never shows other fields, which may contain secrets. */
-export function messageOf(error: unknown): string {
-  try {
-    const message: unknown = typeof error === 'string' ? error : Object(error).message;
-    return typeof message === 'string'
-      ? truncate(redact(message), messageMax)
-      : describeValue(error);
-  } catch {
-    // The value is an application object whose getter threw.
-    return 'an unreadable object';
-  }
 }
 
 export function truncate(text: string, lengthMax: number): string {

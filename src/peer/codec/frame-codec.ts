@@ -8,6 +8,9 @@ import { type ParseResult, readFrame, writeFrame } from '../../protocol/wire/fra
 import { FrameReader } from './frame-reader.ts';
 import { FrameWriter } from './frame-writer.ts';
 
+/** First byte of a discovery message. A frame starts with a MessagePack array header instead. */
+export const noteMark = 0xc0;
+
 // Sharing these is safe, because each call finishes its frame without running any callback.
 const writer = new FrameWriter();
 const reader = new FrameReader();

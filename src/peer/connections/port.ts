@@ -4,7 +4,7 @@
  * (rule 13.2) and the next process with this id rely on that signal.
  */
 
-import { isError } from '../api/words.ts';
+import { isError } from '../api/thrown-values.ts';
 import { isRecord } from '../codec/shapes.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection, Listener, OnRefused, Transport } from '../runtime/transport.ts';

@@ -3,8 +3,7 @@
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Output } from '../../protocol/model/output.ts';
-import { InternalError, type LockmeshError, PeerClosedError } from '../api/errors.ts';
-import { messageOf } from '../api/words.ts';
+import type { LockmeshError } from '../api/errors.ts';
 import type { ObserverGate } from '../connections/observer-gate.ts';
 import type { Port } from '../connections/port.ts';
 import type { Emitter } from '../events/emitter.ts';
@@ -16,6 +15,7 @@ import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import type { DurableState } from './durable-state.ts';
+import type { Lifecycle } from './lifecycle.ts';
 
 export interface SharedContext {
   readonly options: ResolvedOptions;
@@ -58,9 +58,6 @@ export interface CoreContext extends SharedContext {
 export type PeerOutput = Exclude<Output, { type: DriverOutputType }>;
 type DriverOutputType = 'frame' | 'unlink' | 'clock-ahead' | 'persist' | 'save';
 
-/** First byte of a discovery message. A frame starts with a MessagePack array header instead. */
-export const noteMark = 0xc0;
-
 /** Callbacks through which a driver notifies its peer's discovery. None of them throws. */
 export interface DiscoveryHooks {
   onSeeker(connection: Connection): void;
@@ -73,32 +70,4 @@ export interface DiscoveryHooks {
   isResignDue(): boolean;
   /** Replaces the core after a long pause (rule 13.9). Called before each use of the core. */
   checkPause(): void;
-}
-
-/**
- * The lifecycle of a peer. Only `MeshPeer` changes it.
- *
- *     open ──close({ drain })──▶ draining ──▶ closing ──▶ closed
- *       └──close(), a bug, or another process with this ID──▶ closing
- */
-export class Lifecycle {
-  state: 'open' | 'draining' | 'closing' | 'closed' = 'open';
-  /** The grace period that `close` was given. */
-  drainMs = 0;
-  /** The fatal error that closed the peer, if any. */
-  failure: LockmeshError | undefined;
-
-  /** @param act the start of the message, such as `Cannot query` */
-  closedError(act: string): PeerClosedError {
-    const cause = this.failure;
-    if (cause === undefined) return new PeerClosedError(`${act}: the peer was closed`);
-    const message = `${act}: the peer closed because of a fatal error. See error.cause`;
-    return new PeerClosedError(message, { cause });
-  }
-}
-
-export function crashError(cause: unknown): InternalError {
-  const why = messageOf(cause);
-  const message = `This peer closed because of a bug in lockmesh. Please report it. Cause: ${why}`;
-  return new InternalError(message, { cause });
 }

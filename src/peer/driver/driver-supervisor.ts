@@ -21,13 +21,14 @@ import type { Input } from '../../protocol/model/input.ts';
 import type { RecordSlot } from '../../protocol/model/record.ts';
 import { ConfigError } from '../api/errors.ts';
 import type { PeerWarning } from '../api/events.ts';
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 import { Succession } from '../connections/succession.ts';
 import { setBackWarning, staleWarning } from '../events/warnings.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
-import { type CoreContext, crashError } from './core-context.ts';
+import { type CoreContext } from './core-context.ts';
 import { Driver, type DriverStart } from './driver.ts';
 import { DurableState } from './durable-state.ts';
+import { crashError } from './lifecycle.ts';
 
 /** Upper bound on how far new tokens can advance the hybrid clock within one event loop turn. */
 const turnMs = 60_000;

@@ -8,7 +8,6 @@
  * then calls `onFatal` once.
  */
 
-import { noStamp } from '../../protocol/model/clock.ts';
 import {
   type ClaimId,
   type Incarnation,
@@ -17,14 +16,11 @@ import {
   wallMs,
 } from '../../protocol/model/ids.ts';
 import type { Input, Time } from '../../protocol/model/input.ts';
-import type { DiscoveryStart, FixedIdsOptions, NodeOptions } from '../../protocol/model/options.ts';
 import type { ClockAhead, Output, VoterState } from '../../protocol/model/output.ts';
 import type { Precedence } from '../../protocol/model/precedence.ts';
-import { resultPrefix } from '../../protocol/model/record.ts';
 import { Node, type NodeSizes } from '../../protocol/node.ts';
-import { addressBytesMax } from '../../protocol/wire/state.ts';
 import { ConfigError } from '../api/errors.ts';
-import { encodeFrame, parseFrame } from '../codec/frame-codec.ts';
+import { encodeFrame, noteMark, parseFrame } from '../codec/frame-codec.ts';
 import type { ConnectionsEvents } from '../connections/connections.ts';
 import { Connections } from '../connections/connections.ts';
 import type { LinkStatus } from '../connections/remote.ts';
@@ -36,24 +32,20 @@ import {
   refusedWarning,
   stateFileWarning,
 } from '../events/warnings.ts';
-import { defaultId, type ResolvedOptions } from '../options/resolve-options.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
-import { type CoreContext, crashError, noteMark } from './core-context.ts';
+import { type CoreContext } from './core-context.ts';
 import type { Unsaved } from './durable-state.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';
+import { crashError } from './lifecycle.ts';
+import { type CoreStart, nodeOptionsOf } from './node-options.ts';
 import { PendingReleases } from './pending-releases.ts';
 
 /** State that a new core inherits, and the callbacks that request its replacement. */
-export interface DriverStart {
-  readonly incarnation: Incarnation;
+export interface DriverStart extends CoreStart {
   /** Set if this core may have to wait for the previous process with its ID to exit. */
   readonly succession?: Succession | undefined;
-  /** The previous core's Paxos state, so that the new core keeps its promises (rule 12.16). */
-  readonly kept?: Node['kept'];
-  /** Set for the first core in a mesh that the peer joins or bootstraps through discovery. */
-  readonly entry?: DiscoveryStart;
   /** Called if other peers know a newer incarnation of this peer. */
   onStale(newest: Incarnation): void;
   /** Called if this peer's hybrid clock is too far ahead of its wall clock. */
@@ -532,57 +524,4 @@ export class Driver implements WatchedCore {
 /** Returns whether a step announces a grant. Announcement frames are a step's last outputs. */
 function announcesGrant(outputs: readonly Output[]): boolean {
   return outputs.at(-1)?.type === 'frame' && outputs.some(({ type }) => type === 'granted');
-}
-
-/** Builds a core's options from the peer's options and the state left by earlier cores. */
-function nodeOptionsOf(
-  { durable, mesh: { hasFixedIds }, options, runtime }: CoreContext,
-  { entry, incarnation, kept = hasFixedIds ? durable.kept : undefined }: DriverStart,
-): NodeOptions {
-  const { id, mesh, prepareTimeoutMs, deadlockProbeMs, maxClockAheadMs, limits } = options;
-  const { mark: durableMark, setBackFrom } = durable;
-  return {
-    ...mesh,
-    id,
-    incarnation,
-    prepareTimeoutMs,
-    deadlockProbeMs,
-    maxClockAheadMs,
-    limits,
-    durableMark,
-    resultPrefix,
-    // Omit `setBackFrom` when discovery moves this peer to a mesh. A bootstrapping peer has no
-    // other voter to recover from, and has already merged the clocks of all discovery reports.
-    ...(setBackFrom !== undefined && entry === undefined && { setBackFrom }),
-    ...(hasFixedIds && { fixedIds: fixedIdsOf(options) }),
-    ...(kept !== undefined && { kept }),
-    ...(runtime.watcher?.votesEarly && { votesEarly: true }),
-    ...(options.discovery !== null && { discovery: entry ?? { clock: noStamp, isFounder: false } }),
-  };
-}
-
-function fixedIdsOf({ addresses, id, listen, mesh, ownUrl }: ResolvedOptions): FixedIdsOptions {
-  // Other peers dial this voter's own URL, so a URL that means "this machine" is usable only if all
-  // other voters have such URLs too.
-  const isOwnUsable = !meansThisMachine(ownUrl) || [...addresses.values()].every(meansThisMachine);
-  const urls = mesh.voters.map((voter) => addresses.get(voter) ?? (isOwnUsable ? ownUrl : ''));
-  // A peer without `id` and `voters` listens only for observers, not other voters (rule 16.6).
-  const listens = listen !== null && (id !== defaultId || ownUrl !== '');
-  return { addresses: urls.map((url) => (isShareable(url) ? url : '')), listens };
-}
-
-/**
- * Returns whether a URL points to the local machine. Unlike `isLoopback`, it also matches `0.0.0.0`
- * and `[::]`.
- */
-function meansThisMachine(url: string): boolean {
-  return /^wss?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])(?![\w.-])/i.test(url);
-}
-
-/**
- * Returns whether a URL may be shared. A password or token in a URL must never reach another peer,
- * a trace or the state file.
- */
-function isShareable(url: string): boolean {
-  return !/[@?]/.test(url) && Buffer.byteLength(url) <= addressBytesMax;
 }

@@ -14,7 +14,7 @@ import { type Incarnation, incarnation, type Stamp, stamp } from '../../protocol
 import type { Persisted, Saved } from '../../protocol/model/input.ts';
 import type { Persist, Save } from '../../protocol/model/output.ts';
 import { ConfigError } from '../api/errors.ts';
-import { isError, messageOf } from '../api/words.ts';
+import { isError, messageOf } from '../api/thrown-values.ts';
 import { decode, encode } from '../codec/codec.ts';
 import { isCount, isRecord } from '../codec/shapes.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';

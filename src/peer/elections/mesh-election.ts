@@ -5,7 +5,8 @@
 
 import type { CampaignOptions, Election, Leader, LeaderCallback } from '../api/election.ts';
 import type { LockmeshError } from '../api/errors.ts';
-import { describeNames, isDomException } from '../api/words.ts';
+import { isDomException } from '../api/thrown-values.ts';
+import { describeNames } from '../api/words.ts';
 import { CheckedEmitter } from '../events/checked-emitter.ts';
 import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';

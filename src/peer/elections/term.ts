@@ -5,7 +5,8 @@
 
 import type { LeaderTerm } from '../api/election.ts';
 import { LockLostError } from '../api/errors.ts';
-import { describeMs, describeNames, messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
+import { describeMs, describeNames } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { Reminder } from '../events/reminder.ts';
 import type { HeldLock } from '../locks/held-lock.ts';

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import type Pino from 'pino';
 import type { Logger } from '../api/logger.ts';
 import { printable } from '../api/printable.ts';
-import { isError } from '../api/words.ts';
+import { isError } from '../api/thrown-values.ts';
 import { wallNow } from '../runtime/node-runtime.ts';
 import type { StepWatcher } from '../runtime/runtime.ts';
 import { loggedError } from './logged-error.ts';

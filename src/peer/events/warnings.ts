@@ -6,7 +6,8 @@
 import type { PeerWarning } from '../api/events.ts';
 import { printable } from '../api/printable.ts';
 import { fixForRefusal } from '../api/rollout-text.ts';
-import { describeNames, messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
+import { describeNames } from '../api/words.ts';
 import type { Refusal } from '../connections/refusal-reports.ts';
 import { singleHostExample } from '../options/cluster-worker.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';

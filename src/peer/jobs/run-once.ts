@@ -26,7 +26,7 @@ import {
   retryUnderRecordLock,
 } from './records/record-access.ts';
 import { recordName } from './records/record-names.ts';
-import { hiddenWarning, resultRoomWarning, unsharedWarning } from './singletons/job-warnings.ts';
+import { hiddenWarning, resultRoomWarning, unsharedWarning } from './run-once-warnings.ts';
 
 interface Call {
   readonly name: string;

@@ -4,7 +4,8 @@
  */
 
 import type { Lock } from '../api/lock.ts';
-import { describeNames, describeValue, messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
+import { describeNames, describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { throwInvalid } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';

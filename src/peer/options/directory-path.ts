@@ -2,7 +2,8 @@
 
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { describeValue, messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
+import { describeValue } from '../api/words.ts';
 import { throwInvalidOption } from './checks.ts';
 
 /** Returns whether `text` looks like a directory path on any operating system. */

@@ -1,7 +1,7 @@
 /** Adapts a winston logger, which takes the message first and has no error serializer. */
 
 import type { Logger } from '../api/logger.ts';
-import { isError } from '../api/words.ts';
+import { isError } from '../api/thrown-values.ts';
 
 interface WinstonLogger {
   log(entry: { readonly level: string; readonly message: string }): void;

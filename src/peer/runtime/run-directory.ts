@@ -4,7 +4,7 @@ import { existsSync, fdatasync, readdirSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { promisify } from 'node:util';
-import { codeOf } from '../api/words.ts';
+import { codeOf } from '../api/thrown-values.ts';
 import { DiskThread } from './disk-thread.ts';
 import type { Directory } from './runtime.ts';
 

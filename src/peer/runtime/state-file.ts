@@ -19,7 +19,7 @@ import {
 } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, sep, toNamespacedPath } from 'node:path';
 import { promisify } from 'node:util';
-import { codeOf, messageOf } from '../api/words.ts';
+import { codeOf, messageOf } from '../api/thrown-values.ts';
 import { nodeTimers } from './node-timers.ts';
 import { describeDenial } from './permission-model.ts';
 import type { Storage } from './runtime.ts';

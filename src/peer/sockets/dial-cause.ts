@@ -1,6 +1,6 @@
 /** Explains why a dial failed. Only this file may classify a failure as a refused connection. */
 
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
 import { isOldBun } from '../runtime/other-runtimes.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { Duplex } from 'node:stream';
-import { codeOf } from '../api/words.ts';
+import { codeOf } from '../api/thrown-values.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import { keepsReadingAfter } from '../runtime/transport.ts';
 

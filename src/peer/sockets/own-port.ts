@@ -14,7 +14,7 @@ import type { AddressInfo, ListenOptions, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 import { withWorkerFix } from '../options/cluster-worker.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';
 import type { Listener, OnRefused } from '../runtime/transport.ts';

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 
 export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptions {
   if (ca === undefined) return { cert, key };

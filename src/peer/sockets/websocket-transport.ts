@@ -9,7 +9,7 @@ import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { URL } from 'node:url';
 import type { ListenAddress, TlsOptions } from '../api/options.ts';
-import { codeOf, messageOf } from '../api/words.ts';
+import { codeOf, messageOf } from '../api/thrown-values.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
 import { isLoopback, type SharedServer } from '../options/resolve-access.ts';
 import { isWebSocketUrl, redactUrl } from '../options/voter-url.ts';

@@ -4,7 +4,8 @@ import { mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ConfigError } from '../api/errors.ts';
 import { printable } from '../api/printable.ts';
-import { codeOf, messageOf, truncate } from '../api/words.ts';
+import { codeOf, messageOf } from '../api/thrown-values.ts';
+import { truncate } from '../api/words.ts';
 import { describeDenial } from '../runtime/permission-model.ts';
 
 /** The name of a socket file, which is also its peer's address. */

@@ -13,7 +13,7 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf } from '../api/words.ts';
+import { codeOf } from '../api/thrown-values.ts';
 
 /** One operating system's proof of exit. Each `socket` parameter is a socket file's path. */
 export interface ExitProof {

@@ -8,7 +8,7 @@ import { checkServerIdentity, type PeerCertificate, TLSSocket } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
 import type { HostedPod } from '../../protocol/discovery/own-pod.ts';
 import { printable } from '../api/printable.ts';
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 import { isRecord } from '../codec/shapes.ts';
 import { addressOf } from '../options/ip-addresses.ts';
 import type { KubernetesSource } from '../options/resolve-discovery.ts';

@@ -2,7 +2,7 @@
 
 import type { ListAddresses } from '../api/options.ts';
 import { printable } from '../api/printable.ts';
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 import { parseAddress } from '../options/ip-addresses.ts';
 import { describeAddress } from '../options/resolve-discovery.ts';
 import type { SourceAnswer } from '../runtime/discovery-source.ts';

@@ -18,7 +18,7 @@ import {
 } from 'node:fs';
 import { connect, Socket } from 'node:net';
 import { join } from 'node:path';
-import { codeOf } from '../api/words.ts';
+import { codeOf } from '../api/thrown-values.ts';
 import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { atExit } from '../runtime/process-exit.ts';

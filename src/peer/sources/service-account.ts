@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { ConfigError } from '../api/errors.ts';
-import { messageOf } from '../api/words.ts';
+import { messageOf } from '../api/thrown-values.ts';
 import { describeDenial } from '../runtime/permission-model.ts';
 
 const directory = '/var/run/secrets/kubernetes.io/serviceaccount';

@@ -22,7 +22,7 @@ import {
 } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-import { codeOf } from '../api/words.ts';
+import { codeOf } from '../api/thrown-values.ts';
 import type { DiscoverySource, SourceAnswer } from '../runtime/discovery-source.ts';
 import { isMainThread, monotonicNow, randomHex } from '../runtime/node-runtime.ts';
 import { nodeTimers } from '../runtime/node-timers.ts';

@@ -5,7 +5,8 @@
  */
 
 import { quorumOfAllGroups } from '../../protocol/model/groups.ts';
-import { describeMs, isDomException } from '../api/words.ts';
+import { isDomException } from '../api/thrown-values.ts';
+import { describeMs } from '../api/words.ts';
 import type { SharedContext } from '../driver/core-context.ts';
 import { describeMissing, type VoterView } from '../events/missing-quorum.ts';
 import { Reminder } from '../events/reminder.ts';

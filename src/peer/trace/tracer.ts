@@ -2,8 +2,8 @@
 
 import type { Time } from '../../protocol/model/input.ts';
 import { coreVersion } from '../../protocol/wire/version.ts';
+import { isError } from '../api/thrown-values.ts';
 import type { TraceHead, TraceRecord } from '../api/trace-record.ts';
-import { isError } from '../api/words.ts';
 import type {
   CoreEnd,
   CoreStart,

@@ -1,7 +1,7 @@
 /** Checks that no peer fails with an internal error. */
 
 import { InternalError } from '../../peer/api/errors.ts';
-import { isError } from '../../peer/api/words.ts';
+import { isError } from '../../peer/api/thrown-values.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { Checker } from './checker.ts';
 import { describeClocks } from './wording.ts';

@@ -15,13 +15,13 @@ import type { CloseOptions, Peer, ReadyOptions } from '../../peer/api/peer.ts';
 import type { Permit, PermitOptions, Semaphore } from '../../peer/api/semaphore.ts';
 import type { RunCoordinator, RunCoordinatorOptions } from '../../peer/api/singleton.ts';
 import type { PeerHealth, PeerStatus } from '../../peer/api/status.ts';
+import { isError } from '../../peer/api/thrown-values.ts';
 import type {
   LockRequestOptions,
   Locks,
   LocksSnapshot,
   QueryOptions,
 } from '../../peer/api/web-locks.ts';
-import { isError } from '../../peer/api/words.ts';
 import { isRecord } from '../../peer/codec/shapes.ts';
 import { CheckedEmitter } from '../../peer/events/checked-emitter.ts';
 import { peerEvents } from '../../peer/events/emitter.ts';

@@ -3,7 +3,7 @@
  * stands still until every session has responded, or waits for a lock that an idle session holds.
  */
 
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 import { throwInvalid } from '../argument-checks.ts';
 import type { RunState } from '../run/run-state.ts';

@@ -1,7 +1,8 @@
 /** Selects the log lines, requests, locks, errors and faults that a failure report shows. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { describeNames, messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
+import { describeNames } from '../../peer/api/words.ts';
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';

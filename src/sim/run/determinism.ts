@@ -1,6 +1,6 @@
 /** Repeats a run, and finds the first event in which the two runs differ. */
 
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import { checkpointTasks } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
 

@@ -1,7 +1,7 @@
 /** The internal state of one simulation run: its world, faults, checks and first failure. */
 
 import { ConfigError } from '../../peer/api/errors.ts';
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import { CheckRunner } from '../checks/check-runner.ts';
 import { Violation } from '../checks/checker.ts';
 import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';

@@ -1,7 +1,8 @@
 /** Detects mistakes in a service that the simulation would otherwise hide, or silently correct. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { describeValue, messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
+import { describeValue } from '../../peer/api/words.ts';
 import { isRecord } from '../../peer/codec/shapes.ts';
 import { optionGroupOf } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';

@@ -1,7 +1,7 @@
 /** The error classes that a simulation throws or reports. */
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
-import { isError } from '../../peer/api/words.ts';
+import { isError } from '../../peer/api/thrown-values.ts';
 import { formatMs } from './waits.ts';
 
 /** Thrown when a wait in the scenario exceeds its timeout, measured in virtual time. */

@@ -1,6 +1,6 @@
 /** Records a simulated run as a trace of core steps, faults and violations, in true time. */
 
-import { isError } from '../../peer/api/words.ts';
+import { isError } from '../../peer/api/thrown-values.ts';
 import type { CoreEnd, CoreStart, WatchedCore } from '../../peer/runtime/runtime.ts';
 import { hideInInput, hideInOutput } from '../../peer/trace/hide-records.ts';
 import { traceVersion } from '../../peer/trace/tracer.ts';

@@ -1,7 +1,7 @@
 /** Reads the mesh address, secret and TLS certificates from CLI flags and environment variables. */
 
 import type { TlsOptions } from '../../peer/api/options.ts';
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import { isDirectoryPath } from '../../peer/options/directory-path.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { describeUrl, isList } from '../../peer/options/voter-url.ts';

@@ -3,7 +3,7 @@
  * exit code.
  */
 
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { JobReport, PlannedJob } from '../observer/report.ts';
 import { isTroubled } from '../observer/report-predicates.ts';

@@ -1,6 +1,6 @@
 /** Defines the error for a failed CLI command, reported as one line on stderr and an exit code. */
 
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import { type OutputFlags, print, printJson } from './output.ts';
 
 const exitCodes = {

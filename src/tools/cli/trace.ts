@@ -1,7 +1,8 @@
 /** Implements `lockmesh trace`: renders and checks traces, and checks lock histories. */
 
 import { basename } from 'node:path';
-import { describeList, describeValue, messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
+import { describeList, describeValue } from '../../peer/api/words.ts';
 import { traceToShiviz } from '../../sim/deprecated/to-shiviz.ts';
 import { checkHistory } from '../../sim/history/check-history.ts';
 import type { HistoryModelName } from '../../sim/history/lock-rules.ts';

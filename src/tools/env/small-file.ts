@@ -6,7 +6,7 @@
 import { isUtf8 } from 'node:buffer';
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigError } from '../../peer/api/errors.ts';
-import { codeOf } from '../../peer/api/words.ts';
+import { codeOf } from '../../peer/api/thrown-values.ts';
 import { describeDenial } from '../../peer/runtime/permission-model.ts';
 import { type Environment, parsePath, readVariable, refuseVariable } from './values.ts';
 

@@ -6,7 +6,7 @@ import type { Registry } from 'prom-client';
 import type { Peer } from '../../peer/api/peer.ts';
 import { printableName } from '../../peer/api/printable.ts';
 import type { VoterStatus } from '../../peer/api/status.ts';
-import type { Lifecycle } from '../../peer/driver/core-context.ts';
+import type { Lifecycle } from '../../peer/driver/lifecycle.ts';
 import type { SingletonWorker } from '../../peer/elections/singleton-worker.ts';
 import { listedName } from '../../peer/jobs/records/record-names.ts';
 import type { CurrentMesh } from '../../peer/options/current-mesh.ts';

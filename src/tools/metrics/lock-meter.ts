@@ -3,7 +3,7 @@
  */
 
 import { type ErrorCode, LockmeshError, type LostReason } from '../../peer/api/errors.ts';
-import { isDomException } from '../../peer/api/words.ts';
+import { isDomException } from '../../peer/api/thrown-values.ts';
 import { refusalCodes } from '../../peer/handshake/handshake-messages.ts';
 import { HeldLock } from '../../peer/locks/held-lock.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';

@@ -2,7 +2,8 @@
  * Steals a lock on behalf of an observer, and releases it immediately.
  */
 
-import { describeValue, messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
+import { describeValue } from '../../peer/api/words.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import { Groups } from '../../protocol/model/groups.ts';
 import { reportLocks } from './locks-report.ts';

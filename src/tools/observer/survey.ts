@@ -4,7 +4,7 @@
  */
 
 import { printable } from '../../peer/api/printable.ts';
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import type { DialOptions } from '../../peer/connections/dial.ts';
 import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
 import type { Timer } from '../../peer/runtime/runtime.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http';
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { MeshView } from '../observer/observer.ts';
 import { type Access, Guard } from './access.ts';

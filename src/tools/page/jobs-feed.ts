@@ -1,7 +1,7 @@
 /** Builds the data for the dashboard's jobs card. A failure here does not affect other cards. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { messageOf } from '../../peer/api/words.ts';
+import { messageOf } from '../../peer/api/thrown-values.ts';
 import type { MeshView } from '../observer/observer.ts';
 import type { JobReport, JobsReport } from '../observer/report.ts';
 import {

@@ -3,7 +3,7 @@
 import { createServer } from 'node:http';
 import { parentPort } from 'node:worker_threads';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
-import { messageOf } from '../../../src/peer/api/words.ts';
+import { messageOf } from '../../../src/peer/api/thrown-values.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 
 export interface WorkerSetup extends PeerOptions {

@@ -8,7 +8,7 @@ import pino from 'pino';
 import { describe, expect, test, vi } from 'vitest';
 import { createLogger, transports } from 'winston';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
-import { messageOf } from '../../../src/peer/api/words.ts';
+import { messageOf } from '../../../src/peer/api/thrown-values.ts';
 import { Log } from '../../../src/peer/events/log.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { RateLimit } from '../../../src/peer/runtime/rate-limit.ts';

@@ -3,7 +3,7 @@
 import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
 import { redact } from '../../../src/peer/api/redact.ts';
-import { messageOf } from '../../../src/peer/api/words.ts';
+import { messageOf } from '../../../src/peer/api/thrown-values.ts';
 import { loggedError } from '../../../src/peer/events/logged-error.ts';
 import { describeFailure } from '../../../src/peer/jobs/records/describe-failure.ts';
 

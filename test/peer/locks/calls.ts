@@ -1,7 +1,7 @@
 /** Builds a peer's `Calls` for tests that supply their own fake core. */
 
-import { Lifecycle } from '../../../src/peer/driver/core-context.ts';
 import type { Driver } from '../../../src/peer/driver/driver.ts';
+import { Lifecycle } from '../../../src/peer/driver/lifecycle.ts';
 import { Emitter } from '../../../src/peer/events/emitter.ts';
 import { Log } from '../../../src/peer/events/log.ts';
 import { Warner } from '../../../src/peer/events/warnings.ts';

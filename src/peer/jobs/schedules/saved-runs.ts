@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { codeOf } from '../../api/words.ts';
+import { codeOf } from '../../api/thrown-values.ts';
 import type { PeerContext } from '../../driver/peer-context.ts';
 import type { Directory } from '../../runtime/runtime.ts';
 import type { LastRun } from '../records/last-run.ts';

@@ -1,7 +1,8 @@
 /** Builds the warnings and errors about schedules. */
 
 import type { PeerWarning } from '../../api/events.ts';
-import { describeList, describeMs, describeNames, messageOf } from '../../api/words.ts';
+import { messageOf } from '../../api/thrown-values.ts';
+import { describeList, describeMs, describeNames } from '../../api/words.ts';
 import { dateOf, isoOf } from '../../runtime/iso-time.ts';
 import { describeFailure } from '../records/describe-failure.ts';
 import type { Attempt } from './next-step.ts';

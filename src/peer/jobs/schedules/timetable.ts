@@ -2,7 +2,8 @@
 
 import { createRequire } from 'node:module';
 import type * as Croner from 'croner';
-import { describeValue, messageOf } from '../../api/words.ts';
+import { messageOf } from '../../api/thrown-values.ts';
+import { describeValue } from '../../api/words.ts';
 import { throwInvalid } from '../../options/checks.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
 import { type CronExpression, expressionOf } from './cron-dialects.ts';

@@ -1,14 +1,8 @@
-/** Builds the warnings and errors about singletons, `runOnce` results and records. */
+/** Builds the warnings and errors about singletons. */
 
 import { OverloadedError } from '../../api/errors.ts';
 import type { PeerWarning } from '../../api/events.ts';
-import {
-  describeList,
-  describeNames,
-  describeValue,
-  messageOf,
-  truncate,
-} from '../../api/words.ts';
+import { describeNames, describeValue } from '../../api/words.ts';
 import { dateOf, isoOf } from '../../runtime/iso-time.ts';
 import { pageBytesMax, pagesMax } from './due-times.ts';
 import type { Occurrence } from './occurrence.ts';
@@ -70,50 +64,6 @@ export function ownClockWarning(job: string): PeerWarning {
     'runs the job. Call the job the same way on every instance: with the scheduled time, with ' +
     'a string ID for the occurrence, or with no argument.';
   return { type: 'job-time', message, job };
-}
-
-export function unsharedWarning(name: string, cause: unknown): PeerWarning {
-  const message =
-    `Cannot share the result of ${describeNames([name])}: ${messageOf(cause)}. Only callers on ` +
-    'this instance receive the result. Later callers will either receive a previously shared ' +
-    'result or run the work again.';
-  return { type: 'run-once', message, cause };
-}
-
-export function hiddenWarning(name: string, path: string): PeerWarning {
-  const cause = new Error(`${truncate(path, 200)} is a non-enumerable or symbol-keyed property`);
-  const message =
-    `Cannot share the full result of ${describeNames([name])}: ${cause.message}. Only callers ` +
-    'that were already waiting on this instance will receive that property. Return plain data ' +
-    'from the work function.';
-  return { type: 'run-once', message, cause };
-}
-
-export function resultRoomWarning(load: number): PeerWarning {
-  const message =
-    `This peer has used ${Math.floor(100 * load)}% of its storage for runOnce results. When ` +
-    'the storage is full, calls with new names will fail or repeat their work. To free up ' +
-    'space, either use fewer distinct runOnce names or lower the "keep" option. To add space, ' +
-    'raise limits.recordsMax and limits.recordBytesMax (results can use up to half of each ' +
-    'limit).';
-  return { type: 'run-once', message };
-}
-
-export function recordsWarning(missing: readonly string[]): PeerWarning {
-  const message =
-    `This voter could not copy the job history from ${describeList(missing)} within one lease ` +
-    'period, and is continuing with the history from the other peers. A recent scheduled run or ' +
-    'runOnce call may be repeated. To reduce this risk, restart a voter only when all other ' +
-    'voters are ready.';
-  return { type: 'records', message };
-}
-
-export function forgottenWarning(voters: readonly string[]): PeerWarning {
-  const message =
-    `The mesh may have lost job history when ${describeList(voters)} restarted. A recent ` +
-    'scheduled run or runOnce call may be repeated. To reduce this risk, use three or more ' +
-    'voters, and restart them one at a time.';
-  return { type: 'records', message };
 }
 
 function fieldsOf(job: string, occurrence: Occurrence): Pick<PeerWarning, 'due' | 'job'> {

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { messageOf } from '../../../peer/api/words.ts';
+import { messageOf } from '../../../peer/api/thrown-values.ts';
 import { createObserver } from '../../observer/index.ts';
 import { pageHandler } from '../../page/handler.ts';
 import { Failure } from '../failure.ts';

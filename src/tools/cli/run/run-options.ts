@@ -1,7 +1,7 @@
 /** Builds the peer options for `lockmesh run` from flags and a service's environment variables. */
 
 import type { PeerOptions } from '../../../peer/api/options.ts';
-import { messageOf } from '../../../peer/api/words.ts';
+import { messageOf } from '../../../peer/api/thrown-values.ts';
 import { isDirectoryPath } from '../../../peer/options/directory-path.ts';
 import type { Identity } from '../../../peer/options/resolve-discovery.ts';
 import { newIdentity } from '../../../peer/runtime/identity.ts';

@@ -9,7 +9,7 @@ import type { Lock } from '../../../peer/api/lock.ts';
 import type { PeerOptions } from '../../../peer/api/options.ts';
 import type { Peer } from '../../../peer/api/peer.ts';
 import { printableName } from '../../../peer/api/printable.ts';
-import { messageOf } from '../../../peer/api/words.ts';
+import { messageOf } from '../../../peer/api/thrown-values.ts';
 import { nameOf } from '../../../peer/options/checks.ts';
 import { directoryPathOf, isDirectoryPath } from '../../../peer/options/directory-path.ts';
 import { unreachable } from '../../../protocol/model/assert.ts';
