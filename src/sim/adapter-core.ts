@@ -5,8 +5,6 @@
  */
 
 export type { Lock } from '../peer/api/lock.ts';
-export { knownOptions, numberOf, throwInvalid } from './argument-checks.ts';
-export { requireFastCheck } from './commands/fast-check-version.ts';
 export {
   type LockCommand,
   type LockSubject,
@@ -18,10 +16,12 @@ export type { DrawOptions, StrategyName } from './deprecated/draw-plan.ts';
 export { drawPlan } from './deprecated/draw-plan.ts';
 export { parsePlan } from './deprecated/parse-plan.ts';
 export type { Plan } from './deprecated/plan.ts';
-export { resolveSim } from './run/resolve-sim.ts';
+export { knownOptions, numberOf, throwInvalid } from './input/argument-checks.ts';
+export { requireFastCheck } from './input/fast-check-version.ts';
+export { resolveSim } from './options/resolve-sim.ts';
+export type { SimOptions } from './options/sim-options.ts';
 export type { Scenario } from './run/run-seed.ts';
 export { runSeeds } from './run/run-sim.ts';
-export type { SimOptions } from './run/sim-options.ts';
+export { type SimMatchers, simMatchers } from './run/sim-matchers.ts';
 export { parseToken } from './run/sim-token.ts';
 export type { Sim } from './scenario/sim.ts';
-export { type SimMatchers, simMatchers } from './scenario/sim-matchers.ts';

@@ -19,6 +19,7 @@
 // deprecated/ runs as plain data (plans), and old export formats
 
 export type { NodeSizes } from '../protocol/node.ts';
+export { RealWorldError } from './call-sites/real-world-error.ts';
 export { Violation } from './checks/checker.ts';
 export { parsePlan } from './deprecated/parse-plan.ts';
 export type * from './deprecated/plan.ts';
@@ -27,13 +28,12 @@ export type { planVersion } from './deprecated/plan.ts';
 export { traceToShiviz } from './deprecated/to-shiviz.ts';
 export type { Fault, FaultKind, PlanLimits, PlanMesh, Shape, When } from './faults/fault.ts';
 export { type SimFaultKind, type Swarm, type SwarmOptions, swarm } from './faults/swarm.ts';
-export { RealWorldError } from './guards/real-world-error.ts';
 export * from './history/index.ts';
+export type * from './options/sim-options.ts';
 export type { SimPostgresClient } from './postgres/relay.ts';
 export type { Scenario } from './run/run-seed.ts';
 export { runSim, type SimReport } from './run/run-sim.ts';
-export * from './run/sim-errors.ts';
-export type * from './run/sim-options.ts';
+export { type SimMatchers, type SimVerdict, simMatchers } from './run/sim-matchers.ts';
 export type { Sim, SimAtOptions, SimMesh } from './scenario/sim.ts';
 export type { SimChannel } from './scenario/sim-channel.ts';
 export type { SimClock } from './scenario/sim-clock.ts';
@@ -46,7 +46,6 @@ export type {
 } from './scenario/sim-deployment.ts';
 export type { SimGroup, SimIsolateOptions } from './scenario/sim-isolation.ts';
 export type { SimDrop, SimLink, SimMessageType } from './scenario/sim-link.ts';
-export { type SimMatchers, type SimVerdict, simMatchers } from './scenario/sim-matchers.ts';
 export type {
   SimCrashOptions,
   SimNode,
@@ -64,6 +63,7 @@ export type {
 export type { SimRandom } from './scenario/sim-random.ts';
 export type { SimSteps } from './scenario/sim-steps.ts';
 export type { SimPassing, SimUntilOptions } from './scenario/sim-waiting.ts';
+export * from './state/sim-errors.ts';
 export type { TraceFinding, TraceReport } from './trace/check-trace.ts';
 export { type CheckTraceOptions, checkTrace } from './trace/check-trace.ts';
 export { formatTrace } from './trace/format-trace.ts';

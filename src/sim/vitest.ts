@@ -6,12 +6,12 @@
 
 import { env } from 'node:process';
 import { expect, type TestContext, test } from 'vitest';
-import { resolveSim } from './run/resolve-sim.ts';
+import { resolveSim } from './options/resolve-sim.ts';
+import type { SimOptions } from './options/sim-options.ts';
 import type { Scenario } from './run/run-seed.ts';
 import { runSeeds } from './run/run-sim.ts';
-import type { SimOptions } from './run/sim-options.ts';
+import { type SimMatchers, simMatchers } from './run/sim-matchers.ts';
 import { parseToken } from './run/sim-token.ts';
-import { type SimMatchers, simMatchers } from './scenario/sim-matchers.ts';
 
 export type { Scenario, SimMatchers, SimOptions };
 

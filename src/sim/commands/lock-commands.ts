@@ -3,9 +3,9 @@
 import type { Arbitrary } from 'fast-check';
 import * as fc from 'fast-check';
 import type { Lock, LockMode } from '../../peer/api/lock.ts';
-import { knownOptions, numberOf, throwInvalid } from '../argument-checks.ts';
+import { knownOptions, numberOf, throwInvalid } from '../input/argument-checks.ts';
+import { requireFastCheck } from '../input/fast-check-version.ts';
 import type { Sim } from '../scenario/sim.ts';
-import { requireFastCheck } from './fast-check-version.ts';
 import { type LockCommand, type LockSubject, Player, peerSubject } from './lock-player.ts';
 
 /** Options for {@link lockCommands}. */

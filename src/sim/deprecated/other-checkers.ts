@@ -1,6 +1,5 @@
 /** Exports histories for two other linearizability checkers: Jepsen's Knossos, and Porcupine. */
 
-import { knownOptions, wordOf } from '../argument-checks.ts';
 import { HistoryError } from '../history/history-error.ts';
 import { numberOf } from '../history/maps.ts';
 import { requireOperations } from '../history/ndjson.ts';
@@ -12,6 +11,7 @@ import {
   namesOf,
   returnOf,
 } from '../history/operation.ts';
+import { knownOptions, wordOf } from '../input/argument-checks.ts';
 
 /**
  * The Jepsen model to use when exporting a history. In the descriptions below, `k` is a number that

@@ -2,7 +2,7 @@
 
 import type { Arbitrary, Random, Stream, Value } from 'fast-check';
 import * as fc from 'fast-check';
-import { requireFastCheck } from '../commands/fast-check-version.ts';
+import { requireFastCheck } from '../input/fast-check-version.ts';
 import { type DrawOptions, drawPlan } from './draw-plan.ts';
 import { parsePlan } from './parse-plan.ts';
 import type { Plan } from './plan.ts';

@@ -1,7 +1,7 @@
 /** Generates random faults for a scenario from its seed. The scenario supplies the workload. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { booleanOf, knownOptions, msOf, throwInvalid } from '../argument-checks.ts';
+import { booleanOf, knownOptions, msOf, throwInvalid } from '../input/argument-checks.ts';
 import { Stream, type Weighted, weighted } from '../world/random.ts';
 import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { nonPartitioningKinds } from './fault-catalogue.ts';

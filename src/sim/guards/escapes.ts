@@ -8,15 +8,15 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { Socket } from 'node:net';
 import zlib from 'node:zlib';
 import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simulator-hooks.ts';
-import { firstLocation, isInLibrary, stackOf } from '../call-site.ts';
+import { firstLocation, isInLibrary, stackOf } from '../call-sites/call-site.ts';
+import { RealWorldError, type RefusedCall } from '../call-sites/real-world-error.ts';
+import { awaitIfImport } from '../node-apis/hooks-thread.ts';
+import { copiesPackageImports } from '../node-apis/module-copies.ts';
+import { guardWith, isCallable, type Patch, patch, patchOwn } from '../node-apis/patch.ts';
+import { awaitIfAddon } from '../node-apis/pool-work.ts';
 import type { Application } from '../world/application.ts';
+import { currentApplication, currentRun, isLate, runIn } from '../world/run-context.ts';
 import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
-import { awaitIfImport } from './hooks-thread.ts';
-import { copiesPackageImports } from './module-copies.ts';
-import { guardWith, isCallable, type Patch, patch, patchOwn } from './patch.ts';
-import { awaitIfAddon } from './pool-work.ts';
-import { RealWorldError, type RefusedCall } from './real-world-error.ts';
-import { currentApplication, currentRun, isLate, runIn } from './run-context.ts';
 
 const peerAdvice =
   'call createPeer() inside node.run(). If a module keeps the peer, import ' +

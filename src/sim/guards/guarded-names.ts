@@ -17,7 +17,7 @@ import timersPromises from 'node:timers/promises';
 import tls from 'node:tls';
 import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';
-import type { RefusedCall } from './real-world-error.ts';
+import type { RefusedCall } from '../call-sites/real-world-error.ts';
 
 export const mockAdvice = 'mock the client, and call sim.request() in the mock';
 

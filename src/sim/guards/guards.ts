@@ -12,12 +12,9 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import timers from 'node:timers';
-import { detectEscapes, patchSocketWrites, patchZlibStreams, virtualSockets } from './escapes.ts';
-import { guardedNames } from './guarded-names.ts';
-import { patchHooksThread } from './hooks-thread.ts';
-import { setLatePatches, watchLateCode } from './late-code.ts';
-import { patchListeners } from './listeners.ts';
-import { patchRequire } from './module-copies.ts';
+import { RealWorldError, type RefusedCall } from '../call-sites/real-world-error.ts';
+import { patchHooksThread } from '../node-apis/hooks-thread.ts';
+import { patchRequire } from '../node-apis/module-copies.ts';
 import {
   type Callable,
   guardWith,
@@ -28,10 +25,14 @@ import {
   patch,
   unguarded,
   unpatch,
-} from './patch.ts';
-import { poolStandIn } from './pool-work.ts';
-import { patchProcess } from './process-guards.ts';
-import { RealWorldError, type RefusedCall } from './real-world-error.ts';
+} from '../node-apis/patch.ts';
+import { poolStandIn } from '../node-apis/pool-work.ts';
+import { randomStandIns } from '../node-apis/seeded-random.ts';
+import { patchDispatchers } from '../node-apis/virtual-fetch.ts';
+import { networkStandIns, patchAgentNames } from '../node-apis/virtual-network.ts';
+import { patchProcess } from '../node-apis/virtual-process.ts';
+import { patchServerClose } from '../node-apis/virtual-server.ts';
+import { timerStandIns, VirtualTimer } from '../node-apis/virtual-timers.ts';
 import {
   type Clock,
   callCatching,
@@ -40,12 +41,11 @@ import {
   type Run,
   runIn,
   type ViolationListener,
-} from './run-context.ts';
-import { randomStandIns } from './seeded-random.ts';
-import { patchDispatchers } from './virtual-fetch.ts';
-import { networkStandIns, patchAgentNames } from './virtual-network.ts';
-import { patchServerClose } from './virtual-server.ts';
-import { timerStandIns, VirtualTimer } from './virtual-timers.ts';
+} from '../world/run-context.ts';
+import { detectEscapes, patchSocketWrites, patchZlibStreams, virtualSockets } from './escapes.ts';
+import { guardedNames } from './guarded-names.ts';
+import { setLatePatches, watchLateCode } from './late-code.ts';
+import { patchListeners } from './listeners.ts';
 
 const installations = new Set<symbol>();
 let patches: readonly Patch[] = [];

@@ -6,9 +6,9 @@
 
 import { createHook } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
+import { isInPlace, type Patch, unpatch } from '../node-apis/patch.ts';
+import { isLate, type Run, runIn, type Simulation } from '../world/run-context.ts';
 import { detectEscapes } from './escapes.ts';
-import { isInPlace, type Patch, unpatch } from './patch.ts';
-import { isLate, type Run, runIn, type Simulation } from './run-context.ts';
 
 /** The patches of the last installation. Empty while the guards are installed. */
 let removed: readonly Patch[] = [];

@@ -5,9 +5,16 @@
  */
 
 import { EventEmitter } from 'node:events';
+import {
+  type Callable,
+  guardWith,
+  isCallable,
+  originals,
+  type Patch,
+  patch,
+} from '../node-apis/patch.ts';
+import { currentRun, isLate, type Run } from '../world/run-context.ts';
 import { resumeIn } from './late-code.ts';
-import { type Callable, guardWith, isCallable, originals, type Patch, patch } from './patch.ts';
-import { currentRun, isLate, type Run } from './run-context.ts';
 
 /**
  * Emitters that a process has created. Their listeners are left alone, because a package may create

@@ -1,6 +1,6 @@
 /** Checks whether a history of lock operations is linearizable. */
 
-import { booleanOf, knownOptions, numberOf } from '../argument-checks.ts';
+import { booleanOf, knownOptions, numberOf } from '../input/argument-checks.ts';
 import { fittingModel, type HistoryModel, rulesOf } from './lock-rules.ts';
 import { Minimizer } from './minimize.ts';
 import { partitionsOf } from './moves.ts';

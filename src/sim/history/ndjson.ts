@@ -2,7 +2,7 @@
 
 import { printableJson } from '../../peer/api/printable.ts';
 import { isRecord } from '../../peer/codec/shapes.ts';
-import { type JsonLine, linesOf, parseLine, showValue } from '../json-lines.ts';
+import { type JsonLine, linesOf, parseLine, showValue } from '../input/json-lines.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryAct, HistoryOperation, HistoryResult } from './operation.ts';
 

@@ -29,7 +29,7 @@ import { unawaited } from '../../peer/events/unawaited.ts';
 import { permitCallOf } from '../../peer/locks/semaphores/semaphore.ts';
 import { peerMethods, peerParts } from '../../peer/peer-parts.ts';
 import { bindMethods } from '../../peer/runtime/bind-methods.ts';
-import { knownOptions } from '../argument-checks.ts';
+import { knownOptions } from '../input/argument-checks.ts';
 import { type HoldFields, RecordedLock } from './recorded-lock.ts';
 import type { HistoryRecorder } from './recorder.ts';
 

@@ -1,7 +1,7 @@
 /** Records a history from the calls and results of any lock implementation. */
 
-import { knownOptions } from '../argument-checks.ts';
-import { showValue } from '../json-lines.ts';
+import { knownOptions } from '../input/argument-checks.ts';
+import { showValue } from '../input/json-lines.ts';
 import { HistoryError } from './history-error.ts';
 import type { HistoryOperation, HistoryResult } from './operation.ts';
 

@@ -5,9 +5,9 @@
 
 import { messageOf } from '../../peer/api/thrown-values.ts';
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
-import { throwInvalid } from '../argument-checks.ts';
-import type { RunState } from '../run/run-state.ts';
+import { throwInvalid } from '../input/argument-checks.ts';
 import { callReal } from '../scenario/outside.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';
 import { type Batch, ClientStream } from './client-stream.ts';
 import { Session } from './session.ts';

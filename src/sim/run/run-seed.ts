@@ -8,16 +8,16 @@
 
 import { describeStep } from '../faults/describe-fault.ts';
 import { runGuarded } from '../guards/guards.ts';
-import { type Clock, runOn, type Simulation } from '../guards/run-context.ts';
+import type { ResolvedSim } from '../options/resolve-sim.ts';
 import { callReal } from '../scenario/outside.ts';
 import { Sim } from '../scenario/sim.ts';
+import type { GoalTracker } from '../state/goal-tracker.ts';
+import { RunState, type RunStateFailure, type RunStateSetup } from '../state/run-state.ts';
+import { SimHangError } from '../state/sim-errors.ts';
+import { formatMs } from '../state/waits.ts';
 import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
+import { type Clock, runOn, type Simulation } from '../world/run-context.ts';
 import type { Task } from '../world/schedule.ts';
-import type { GoalTracker } from './goal-tracker.ts';
-import type { ResolvedSim } from './resolve-sim.ts';
-import { RunState, type RunStateFailure, type RunStateSetup } from './run-state.ts';
-import { SimHangError } from './sim-errors.ts';
-import { formatMs } from './waits.ts';
 
 /** The body of a simulated test. It is called once per run. If it throws, the run fails. */
 export type Scenario = (sim: Sim) => void | Promise<void>;

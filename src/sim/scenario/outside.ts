@@ -1,11 +1,11 @@
 /** Simulates calls to an external service, such as a database, over links that can fail. */
 
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
-import { runIn, runOn } from '../guards/run-context.ts';
-import { outside } from '../run/resolve-sim.ts';
-import type { RunState } from '../run/run-state.ts';
+import { outside } from '../options/resolve-sim.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Point } from '../world/point.ts';
 import type { Process } from '../world/process.ts';
+import { runIn, runOn } from '../world/run-context.ts';
 
 interface OutsideCall<Result> {
   readonly act: () => Result | Promise<Result>;

@@ -2,8 +2,8 @@
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Connection } from '../../peer/runtime/transport.ts';
-import { functionOf, throwInvalid } from '../argument-checks.ts';
-import type { RunState } from '../run/run-state.ts';
+import { functionOf, throwInvalid } from '../input/argument-checks.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Process } from '../world/process.ts';
 
 /** Returns the URL on which a node's program listens for `service`. */

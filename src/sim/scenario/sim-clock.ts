@@ -1,8 +1,8 @@
 /** Implements `node.clock`, which lets a scenario read and change a node's clocks. */
 
-import { numberOf } from '../argument-checks.ts';
-import { driftOf } from '../run/resolve-sim.ts';
-import type { RunState } from '../run/run-state.ts';
+import { numberOf } from '../input/argument-checks.ts';
+import { driftOf } from '../options/resolve-sim.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Host } from '../world/host.ts';
 
 const yearMs = 366 * 86_400_000;

@@ -8,10 +8,10 @@ import {
   msOf,
   numberOf,
   throwInvalid,
-} from '../argument-checks.ts';
-import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../run/resolve-sim.ts';
-import type { RunState } from '../run/run-state.ts';
-import type { SimPeerOptions } from '../run/sim-options.ts';
+} from '../input/argument-checks.ts';
+import { hostOf, instanceOf, nameAt, peerOptionsOf } from '../options/resolve-sim.ts';
+import type { SimPeerOptions } from '../options/sim-options.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Discovery } from '../world/discovery.ts';
 import { type Host, hostsMax } from '../world/host.ts';
 import { Stream } from '../world/random.ts';

@@ -2,8 +2,8 @@
 
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import type { Message } from '../../protocol/model/message.ts';
-import { numberOf, wordOf } from '../argument-checks.ts';
-import type { RunState } from '../run/run-state.ts';
+import { numberOf, wordOf } from '../input/argument-checks.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Link, Tap } from '../world/link.ts';
 import { messageTypes, typesIn } from '../world/point.ts';
 

@@ -1,8 +1,8 @@
 /** Implements `sim.partition()`, which turns node groups or a named shape into network faults. */
 
-import { booleanOf, msOf, wordOf } from '../argument-checks.ts';
 import type { Fault, Shape } from '../faults/fault.ts';
-import type { RunState } from '../run/run-state.ts';
+import { booleanOf, msOf, wordOf } from '../input/argument-checks.ts';
+import type { RunState } from '../state/run-state.ts';
 
 /** Options for {@link Sim.partition}. */
 export interface SimPartitionOptions {

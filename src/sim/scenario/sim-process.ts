@@ -3,12 +3,12 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Peer } from '../../peer/api/peer.ts';
-import { functionOf, knownOptions, msOf, throwInvalid } from '../argument-checks.ts';
-import { importCopy } from '../guards/module-copies.ts';
-import { currentRun } from '../guards/run-context.ts';
-import type { RunState } from '../run/run-state.ts';
+import { functionOf, knownOptions, msOf, throwInvalid } from '../input/argument-checks.ts';
+import { importCopy } from '../node-apis/module-copies.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
+import { currentRun } from '../world/run-context.ts';
 import { callOutside } from './outside.ts';
 import { connectTo, listenOn, type SimChannel } from './sim-channel.ts';
 

@@ -5,7 +5,7 @@
 
 import { PeerClosedError } from '../../peer/api/errors.ts';
 import { isError } from '../../peer/api/thrown-values.ts';
-import type { RunState } from '../run/run-state.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Host } from '../world/host.ts';
 import { createSimProcess, type SimProcess } from './sim-process.ts';
 

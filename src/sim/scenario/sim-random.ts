@@ -1,6 +1,6 @@
 /** Implements `sim.random`, which derives random values for a scenario from the run's seed. */
 
-import { numberOf, throwInvalid } from '../argument-checks.ts';
+import { numberOf, throwInvalid } from '../input/argument-checks.ts';
 import { Stream } from '../world/random.ts';
 
 const integerBounds = {

@@ -1,6 +1,6 @@
 /** Implements `sim.stepwise()`, which lets a scenario deliver messages one at a time. */
 
-import type { RunState } from '../run/run-state.ts';
+import type { RunState } from '../state/run-state.ts';
 import { kindOfMessage, type Link, type Parcel, type ParcelWire } from '../world/link.ts';
 import type { PointEvent } from '../world/point.ts';
 import type { SimNodeName } from './sim-node.ts';

@@ -1,16 +1,16 @@
 /** Implements `Sim`, the object through which a scenario controls a simulated mesh. */
 
 import { describeValue } from '../../peer/api/words.ts';
-import { functionOf, knownOptions, msOf, throwInvalid } from '../argument-checks.ts';
 import type { Shape } from '../faults/fault.ts';
 import { reportEscape } from '../guards/escapes.ts';
-import { currentRun } from '../guards/run-context.ts';
+import { functionOf, knownOptions, msOf, throwInvalid } from '../input/argument-checks.ts';
+import { outside } from '../options/resolve-sim.ts';
 import { PostgresRelay, type SimPostgresClient } from '../postgres/relay.ts';
-import { isAssertion } from '../run/is-assertion.ts';
-import { outside } from '../run/resolve-sim.ts';
-import type { RunState } from '../run/run-state.ts';
+import { isAssertion } from '../state/is-assertion.ts';
+import type { RunState } from '../state/run-state.ts';
 import type { Point } from '../world/point.ts';
 import { Process } from '../world/process.ts';
+import { currentRun } from '../world/run-context.ts';
 import { callOutside, callReal } from './outside.ts';
 import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';

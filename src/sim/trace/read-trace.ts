@@ -2,7 +2,7 @@
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { printable } from '../../peer/api/printable.ts';
-import { type JsonLine, linesOf, parseLine } from '../json-lines.ts';
+import { type JsonLine, linesOf, parseLine } from '../input/json-lines.ts';
 import { mergeTraces } from './merge.ts';
 import { readEvent } from './read-event.ts';
 import { InvalidValue } from './readers.ts';

@@ -1,7 +1,7 @@
 /** Composable validators that turn parsed JSON into typed values. */
 
 import { isRecord } from '../../peer/codec/shapes.ts';
-import { showValue } from '../json-lines.ts';
+import { showValue } from '../input/json-lines.ts';
 
 /** Returns the typed value, or throws {@link InvalidValue}. `name` appears in the error message. */
 export type Reader<Value> = (value: unknown, name: string) => Value;

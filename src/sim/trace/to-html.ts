@@ -1,7 +1,7 @@
 /** Renders a trace as a self-contained HTML page that works offline. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { knownOptions } from '../argument-checks.ts';
+import { knownOptions } from '../input/argument-checks.ts';
 import type { TraceReport } from './check-trace.ts';
 import { linesOfEvent } from './describe-event.ts';
 import { script, style } from './page/built.js';

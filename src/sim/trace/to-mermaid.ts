@@ -1,7 +1,7 @@
 /** Renders a trace as a Mermaid sequence diagram. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { knownOptions, numberOf } from '../argument-checks.ts';
+import { knownOptions, numberOf } from '../input/argument-checks.ts';
 import { type TimelineEvent, timelineOf } from './timeline.ts';
 import type { Trace } from './trace-event.ts';
 

@@ -1,6 +1,6 @@
 /** Detects a program that retries forever in microtasks, which stops virtual time. */
 
-import { type CallSite, callSite } from '../call-site.ts';
+import { type CallSite, callSite } from '../call-sites/call-site.ts';
 
 /**
  * Maximum number of calls within one task. A higher count indicates an infinite loop, because no

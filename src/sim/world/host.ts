@@ -12,7 +12,6 @@ import type {
   WatchedStep,
 } from '../../peer/runtime/runtime.ts';
 import { peerId } from '../../protocol/model/ids.ts';
-import { callCatching } from '../guards/run-context.ts';
 import type { Instance } from './discovery.ts';
 import { Disk } from './disk.ts';
 import type { Effects } from './effects.ts';
@@ -22,6 +21,7 @@ import type { ClockSetting } from './machine-clock.ts';
 import type { Death, Network } from './network.ts';
 import { Process } from './process.ts';
 import { Stream } from './random.ts';
+import { callCatching } from './run-context.ts';
 
 /** Maximum number of hosts in a plan or a simulation. */
 export const hostsMax = 256;

@@ -10,13 +10,13 @@ import type {
 } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
 import { requireOwnPeer } from '../guards/escapes.ts';
-import { runOn } from '../guards/run-context.ts';
 import { Application } from './application.ts';
 import type { Equipment } from './discovery.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
 import type { Stream } from './random.ts';
+import { runOn } from './run-context.ts';
 import type { Actor, Scheduled, Task } from './schedule.ts';
 
 interface ProcessSetup {

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import { messageOf } from '../../peer/api/thrown-values.ts';
-import { type JsonLine, lineEnd } from '../../sim/json-lines.ts';
+import { type JsonLine, lineEnd } from '../../sim/input/json-lines.ts';
 import { formatCount } from '../report/text.ts';
 import { Failure } from './failure.ts';
 import { isStart, type TracePeriod } from './trace-period.ts';

@@ -1,6 +1,6 @@
 /** Filters trace lines by wall-clock time. It parses no JSON, so it is fast even on large files. */
 
-import type { JsonLine } from '../../sim/json-lines.ts';
+import type { JsonLine } from '../../sim/input/json-lines.ts';
 
 export class TracePeriod {
   readonly #from: number;

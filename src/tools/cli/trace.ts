@@ -8,7 +8,7 @@ import { checkHistory } from '../../sim/history/check-history.ts';
 import type { HistoryModelName } from '../../sim/history/lock-rules.ts';
 import { readOperations } from '../../sim/history/ndjson.ts';
 import type { HistoryOperation } from '../../sim/history/operation.ts';
-import { type JsonLine, parseLine } from '../../sim/json-lines.ts';
+import { type JsonLine, parseLine } from '../../sim/input/json-lines.ts';
 import { checkTrace, type TraceReport } from '../../sim/trace/check-trace.ts';
 import { formatTrace } from '../../sim/trace/format-trace.ts';
 import { mergeTraces } from '../../sim/trace/merge.ts';

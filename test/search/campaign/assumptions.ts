@@ -8,8 +8,8 @@ import type { Peer } from '../../../src/peer/index.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { MeshState } from '../../../src/protocol/model/configuration.ts';
 import type { Fault, SimNode } from '../../../src/sim/index.ts';
-import type { RunState } from '../../../src/sim/run/run-state.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
+import type { RunState } from '../../../src/sim/state/run-state.ts';
 import { type Release, startQuorumOf } from './release.ts';
 import type { Run } from './run.ts';
 

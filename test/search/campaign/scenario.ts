@@ -13,7 +13,7 @@ import {
   type SimReport,
   swarm,
 } from '../../../src/sim/index.ts';
-import { earlyVoterShare, proposes, withoutTls } from '../../../src/sim/run/resolve-sim.ts';
+import { earlyVoterShare, proposes, withoutTls } from '../../../src/sim/options/resolve-sim.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { deployedSetup, type Measures } from './deployed-run.ts';

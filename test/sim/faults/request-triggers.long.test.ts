@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { expect, test } from 'vitest';
 import { runSim, swarm } from '../../../src/sim/index.ts';
-import { resolveSim } from '../../../src/sim/run/resolve-sim.ts';
-import { stepsOf } from '../../../src/sim/run/scheduled-faults.ts';
+import { resolveSim } from '../../../src/sim/options/resolve-sim.ts';
+import { stepsOf } from '../../../src/sim/state/scheduled-faults.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 const peer = { lease: 1_000 };

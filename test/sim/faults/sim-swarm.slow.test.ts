@@ -5,7 +5,7 @@
 import { assert, describe, expect, test } from 'vitest';
 import { drawFaultSteps, type SimFaultKind, swarm } from '../../../src/sim/faults/swarm.ts';
 import { runSim, type Scenario, type SimOptions } from '../../../src/sim/index.ts';
-import { meshOf, resolveSim } from '../../../src/sim/run/resolve-sim.ts';
+import { meshOf, resolveSim } from '../../../src/sim/options/resolve-sim.ts';
 
 const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
 

@@ -21,7 +21,7 @@ import { gzip } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { guardedNames } from '../../../src/sim/guards/guarded-names.ts';
 import { installGuards, runGuarded } from '../../../src/sim/guards/guards.ts';
-import { runOn } from '../../../src/sim/guards/run-context.ts';
+import { runOn } from '../../../src/sim/world/run-context.ts';
 import { refusal } from './refusals.ts';
 
 /** A reference taken before the guards, like that of a test runner that prints times in a run. */

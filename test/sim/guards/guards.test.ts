@@ -4,9 +4,9 @@
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { RealWorldError } from '../../../src/sim/call-sites/real-world-error.ts';
 import { guardedNames } from '../../../src/sim/guards/guarded-names.ts';
 import { installGuards, runGuarded } from '../../../src/sim/guards/guards.ts';
-import { RealWorldError } from '../../../src/sim/guards/real-world-error.ts';
 import { outcomeOf, refusal } from './refusals.ts';
 
 /** Taken before the guards are installed, so a run may call it. */

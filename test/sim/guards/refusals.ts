@@ -2,8 +2,8 @@
  * Helpers that check whether the guards of a simulated run block a call.
  */
 
+import { RealWorldError } from '../../../src/sim/call-sites/real-world-error.ts';
 import { runGuarded } from '../../../src/sim/guards/guards.ts';
-import { RealWorldError } from '../../../src/sim/guards/real-world-error.ts';
 
 /** Returns the error that the call throws inside a run. Throws if the call is allowed. */
 export function refusal(call: () => unknown): RealWorldError {

@@ -13,7 +13,7 @@ import {
   type SimOptions,
   swarm,
 } from '../../../src/sim/index.ts';
-import { resolveSim } from '../../../src/sim/run/resolve-sim.ts';
+import { resolveSim } from '../../../src/sim/options/resolve-sim.ts';
 import { type RunSetup, runOnce } from '../../../src/sim/run/run-seed.ts';
 
 /** Three nodes take turns with a lock, and log each event to `lines`. */

@@ -3,7 +3,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { Output } from '../../../src/protocol/model/output.ts';
 import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
-import { proposes } from '../../../src/sim/run/resolve-sim.ts';
+import { proposes } from '../../../src/sim/options/resolve-sim.ts';
 import { urlOf } from '../../../src/sim/world/host.ts';
 import { proposeChange } from '../../support/mesh-change.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';

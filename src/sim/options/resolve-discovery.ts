@@ -1,6 +1,6 @@
 /** Validates a simulation's `discovery` option, and applies its defaults. */
 
-import { knownOptions, msOf, numberOf, throwInvalid, wordOf } from '../argument-checks.ts';
+import { knownOptions, msOf, numberOf, throwInvalid, wordOf } from '../input/argument-checks.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
 import { hostsMax } from '../world/host.ts';
 import type { SimDiscoveryOptions } from './sim-options.ts';

@@ -5,9 +5,9 @@
  */
 
 import { Worker } from 'node:worker_threads';
-import { stackOf } from '../call-site.ts';
+import { stackOf } from '../call-sites/call-site.ts';
+import { currentRun } from '../world/run-context.ts';
 import { guardWith, type Patch, patch } from './patch.ts';
-import { currentRun } from './run-context.ts';
 
 const hooksFile = 'node:internal/modules/esm/hooks';
 

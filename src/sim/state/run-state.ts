@@ -8,13 +8,21 @@ import type { Fault, FaultStep, PlanMesh } from '../faults/fault.ts';
 import { FaultSteps } from '../faults/fault-steps.ts';
 import { Faults } from '../faults/faults.ts';
 import { WallClocks } from '../faults/wall-clocks.ts';
-import type { Clock } from '../guards/run-context.ts';
+import {
+  hostOf,
+  instanceOf,
+  meshOf,
+  nameAt,
+  outside,
+  type ResolvedSim,
+} from '../options/resolve-sim.ts';
 import type { TraceRecorder } from '../trace/recorder.ts';
 import { Discovery } from '../world/discovery.ts';
 import type { Host, HostSetup } from '../world/host.ts';
 import type { Link } from '../world/link.ts';
 import { Points } from '../world/point.ts';
 import { Stream } from '../world/random.ts';
+import type { Clock } from '../world/run-context.ts';
 import { Tcp } from '../world/tcp.ts';
 import { type SeenStep, World } from '../world/world.ts';
 import { ApplicationLog } from './application-log.ts';
@@ -22,7 +30,6 @@ import { Conditions } from './conditions.ts';
 import { EventTrail } from './event-trail.ts';
 import { GoalTracker } from './goal-tracker.ts';
 import { isAssertion } from './is-assertion.ts';
-import { hostOf, instanceOf, meshOf, nameAt, outside, type ResolvedSim } from './resolve-sim.ts';
 import { placeStep } from './scheduled-faults.ts';
 import { ServiceChecks } from './service-checks.ts';
 import { AcquireWaits, Waits } from './waits.ts';

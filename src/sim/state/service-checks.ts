@@ -7,7 +7,7 @@ import { isRecord } from '../../peer/codec/shapes.ts';
 import { optionGroupOf } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';
 import { optionNames, resolveOptions } from '../../peer/options/resolve-options.ts';
-import { watchExitCode } from '../guards/process-guards.ts';
+import { watchExitCode } from '../node-apis/virtual-process.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenStep, World, WorldListener } from '../world/world.ts';
 

@@ -1,7 +1,7 @@
 /** The error for a call that uses real time, randomness or I/O in a simulated run. */
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
-import { firstLocation, isInLibrary, isInPackage, stackOf } from '../call-site.ts';
+import { firstLocation, isInLibrary, isInPackage, stackOf } from './call-site.ts';
 import { packageOf } from './package-name.ts';
 
 /** A blocked call, and what to use instead. */

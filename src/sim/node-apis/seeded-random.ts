@@ -1,8 +1,8 @@
 /** Implements `Math.random` and the common random functions of `node:crypto` with a seed. */
 
 import crypto from 'node:crypto';
+import type { Clock } from '../world/run-context.ts';
 import { isCallable } from './patch.ts';
-import type { Clock } from './run-context.ts';
 import type { StandIn } from './stand-in.ts';
 import { VirtualTimer } from './virtual-timers.ts';
 

@@ -2,9 +2,9 @@
 
 import type { Fault, FaultStep } from '../faults/fault.ts';
 import { drawFaultSteps, isSwarm, type Swarm } from '../faults/swarm.ts';
+import { meshOf, type ResolvedSim } from '../options/resolve-sim.ts';
 import type { Host } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
-import { meshOf, type ResolvedSim } from './resolve-sim.ts';
 
 export function stepsOf(sim: ResolvedSim, seed: number): readonly FaultStep[] {
   const { faults } = sim;

@@ -4,8 +4,8 @@
  */
 
 import { AsyncResource } from 'node:async_hooks';
+import { type Clock, callCatching } from '../world/run-context.ts';
 import { type Callable, isCallable } from './patch.ts';
-import { type Clock, callCatching } from './run-context.ts';
 import type { StandIn } from './stand-in.ts';
 
 /** Node treats a longer delay as 1 ms. */

@@ -7,12 +7,12 @@
 
 import Module, { createRequire, type ResolveHookContext } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { isInPackage } from '../call-site.ts';
+import { isInPackage } from '../call-sites/call-site.ts';
+import { packageOf } from '../call-sites/package-name.ts';
 import type { Application } from '../world/application.ts';
 import type { Kernel } from '../world/kernel.ts';
-import { packageOf } from './package-name.ts';
+import { currentApplication, enterRun, type Run, runIn } from '../world/run-context.ts';
 import { guardWith, type Patch, patch } from './patch.ts';
-import { currentApplication, enterRun, type Run, runIn } from './run-context.ts';
 
 type Exports = Record<string, unknown>;
 

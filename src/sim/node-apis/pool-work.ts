@@ -1,9 +1,9 @@
 /** Keeps virtual time still while Node's thread pool works for simulated code. */
 
 import asyncHooks, { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
-import { stackOf } from '../call-site.ts';
+import { stackOf } from '../call-sites/call-site.ts';
+import { type Clock, currentRun, enterRun, runIn } from '../world/run-context.ts';
 import { isCallable } from './patch.ts';
-import { type Clock, currentRun, enterRun, runIn } from './run-context.ts';
 import type { StandIn, StandInCall } from './stand-in.ts';
 import { VirtualTimer } from './virtual-timers.ts';
 

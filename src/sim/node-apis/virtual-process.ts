@@ -3,8 +3,8 @@
 import { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
 import type { Application } from '../world/application.ts';
+import { callCatching, currentApplication, currentRun } from '../world/run-context.ts';
 import { type Callable, guardWith, isCallable, type Patch, patchOwn } from './patch.ts';
-import { callCatching, currentApplication, currentRun } from './run-context.ts';
 
 /** The application's handlers for the two errors are never called, because both fail the run. */
 const ownEvents = /^(SIG[A-Z\d]+|beforeExit|exit|uncaughtException|unhandledRejection)$/;

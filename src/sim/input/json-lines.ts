@@ -3,7 +3,7 @@
  * byte order marks, because editors may add them.
  */
 
-import { printable } from '../peer/api/printable.ts';
+import { printable } from '../../peer/api/printable.ts';
 
 /** One line of a file. The text after the last line break also counts as a line. */
 export interface JsonLine {

@@ -3,9 +3,9 @@
  * describes the valid values.
  */
 
-import { describeValue } from '../peer/api/words.ts';
-import { isRecord } from '../peer/codec/shapes.ts';
-import { flagOf, throwInvalid } from '../peer/options/checks.ts';
+import { describeValue } from '../../peer/api/words.ts';
+import { isRecord } from '../../peer/codec/shapes.ts';
+import { flagOf, throwInvalid } from '../../peer/options/checks.ts';
 
 export { throwInvalid };
 

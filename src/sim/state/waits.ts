@@ -2,7 +2,7 @@
 
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
-import { type CallSite, callSite } from '../call-site.ts';
+import { type CallSite, callSite } from '../call-sites/call-site.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { SeenStep, WorldListener } from '../world/world.ts';
 

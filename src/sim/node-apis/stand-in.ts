@@ -1,6 +1,6 @@
 /** The type of a simulated version of one of Node's functions. */
 
-import type { Clock } from './run-context.ts';
+import type { Clock } from '../world/run-context.ts';
 
 export interface StandInCall {
   readonly clock: Clock;

@@ -1,9 +1,9 @@
 /** Matchers for simulations. They work with vitest's `expect` and with compatible libraries. */
 
-import { throwInvalid } from '../argument-checks.ts';
-import type { SimReport } from '../run/run-sim.ts';
-import { SimTimeoutError } from '../run/sim-errors.ts';
-import { Sim } from './sim.ts';
+import { throwInvalid } from '../input/argument-checks.ts';
+import { Sim } from '../scenario/sim.ts';
+import { SimTimeoutError } from '../state/sim-errors.ts';
+import type { SimReport } from './run-sim.ts';
 
 /** The matchers that `lockmesh/sim/vitest` adds. */
 export interface SimMatchers {

@@ -2,7 +2,7 @@
 
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { describeValue } from '../../peer/api/words.ts';
-import { throwInvalid } from '../argument-checks.ts';
+import { throwInvalid } from '../input/argument-checks.ts';
 import { type Host, urlOf } from '../world/host.ts';
 import { peerOptionsOf } from './resolve-sim.ts';
 import type { SimChangedOptions } from './sim-options.ts';

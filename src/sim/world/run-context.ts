@@ -1,10 +1,10 @@
 /** Tracks which run, and which simulated process, the calling code belongs to. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Application } from '../world/application.ts';
-import type { Stream } from '../world/random.ts';
-import type { Tcp } from '../world/tcp.ts';
-import type { RealWorldError } from './real-world-error.ts';
+import type { RealWorldError } from '../call-sites/real-world-error.ts';
+import type { Application } from './application.ts';
+import type { Stream } from './random.ts';
+import type { Tcp } from './tcp.ts';
 
 /** Receives the error for every blocked call, because the caller may swallow that error. */
 export type ViolationListener = (error: RealWorldError) => void;

@@ -4,6 +4,11 @@ import { resolve } from 'node:path';
 import { types } from 'node:util';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { type ResolvedOptions, resolveOptions } from '../../peer/options/resolve-options.ts';
+import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
+import { parsePlan } from '../deprecated/parse-plan.ts';
+import type { Plan } from '../deprecated/plan.ts';
+import type { PlanMesh } from '../faults/fault.ts';
+import { isSwarm, needsDisks, type Swarm } from '../faults/swarm.ts';
 import {
   booleanOf,
   functionOf,
@@ -11,12 +16,7 @@ import {
   msOf,
   numberOf,
   throwInvalid,
-} from '../argument-checks.ts';
-import { moreChecksOf, type StartChecks } from '../checks/checkers.ts';
-import { parsePlan } from '../deprecated/parse-plan.ts';
-import type { Plan } from '../deprecated/plan.ts';
-import type { PlanMesh } from '../faults/fault.ts';
-import { isSwarm, needsDisks, type Swarm } from '../faults/swarm.ts';
+} from '../input/argument-checks.ts';
 import type { Trace } from '../trace/trace-event.ts';
 import type { DiscoverySetting } from '../world/discovery.ts';
 import { type HostSetup, hostsMax, urlOf } from '../world/host.ts';

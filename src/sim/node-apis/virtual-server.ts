@@ -3,11 +3,11 @@
 import { AsyncResource } from 'node:async_hooks';
 import { Server, Socket } from 'node:net';
 import { listen } from '../../peer/runtime/abort-signals.ts';
+import { type Clock, callCatching } from '../world/run-context.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { Address, Tcp } from '../world/tcp.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';
 import { guardWith, isCallable, type Patch, patch } from './patch.ts';
-import { type Clock, callCatching } from './run-context.ts';
 import { VirtualSocket } from './virtual-socket.ts';
 import { VirtualTimer } from './virtual-timers.ts';
 

@@ -5,10 +5,10 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import type { Socket } from 'node:net';
+import { reportEscape, virtualSockets } from '../guards/escapes.ts';
+import { type Clock, callCatching, currentRun } from '../world/run-context.ts';
 import type { Address } from '../world/tcp.ts';
 import type { Segment, TcpEnd } from '../world/tcp-end.ts';
-import { reportEscape, virtualSockets } from './escapes.ts';
-import { type Clock, callCatching, currentRun } from './run-context.ts';
 import { VirtualTimer } from './virtual-timers.ts';
 
 type Done = (error?: Error | null) => void;

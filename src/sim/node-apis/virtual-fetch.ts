@@ -7,8 +7,8 @@ import { Agent, ClientRequest, type IncomingMessage } from 'node:http';
 import { type ParsedUrlQueryInput, stringify } from 'node:querystring';
 import { types } from 'node:util';
 import zlib from 'node:zlib';
+import { currentRun } from '../world/run-context.ts';
 import { guardWith, type Patch, patchOwn } from './patch.ts';
-import { currentRun } from './run-context.ts';
 import type { StandIn } from './stand-in.ts';
 
 interface DispatchOptions {
