@@ -5,22 +5,11 @@
  * @module lockmesh/sim
  */
 
-// run/        runSim: options, seeds, one run, shrinking. Start reading at run-sim.ts.
-// scenario/   the API for scenarios: Sim and its nodes, links and programs
-// world/      simulated time, machines, disks and network
-// guards/     replaces Node's clocks, timers, sockets and other APIs during a run
-// postgres/   relays simulated connections to a real PostgreSQL server
-// faults/     generates and applies faults
-// model/      a model of each peer, built from its inputs and outputs
-// checks/     one checker per guarantee, driven by the model's events
-// history/    records and checks the lock calls of an application
-// trace/      records, replays and displays the steps of peers
-// commands/   model-based tests with fast-check
-// deprecated/ runs as plain data (plans), and old export formats
-
 export type { NodeSizes } from '../protocol/node.ts';
 export { RealWorldError } from './call-sites/real-world-error.ts';
 export { Violation } from './checks/checker.ts';
+/** @deprecated Use `checkHistory`, or convert the output of `formatHistory`. */
+export { type JepsenModel, toJepsen, toPorcupine } from './deprecated/other-checkers.ts';
 export { parsePlan } from './deprecated/parse-plan.ts';
 export type * from './deprecated/plan.ts';
 // Exported by name, because the declaration bundler would otherwise treat it as a value export.

@@ -92,11 +92,18 @@ describe('src', () => {
       'api codec options runtime sockets sources trace handshake connections events driver ' +
         'status discovery locks elections jobs/records jobs/singletons jobs/schedules jobs',
     ],
+    [
+      'src/sim',
+      'input call-sites world node-apis guards faults model checks history trace deprecated ' +
+        'options state postgres scenario run commands',
+    ],
   ])('a directory in %s imports only the directories before it: %s', (root, folders) => {
     // Top-level files rank last. Type imports count, too.
     const order = [...folders.split(' ').map((folder) => `${root}/${folder}`), root];
-    // `Calls` owns the permit queues, which hold its calls, so those directories are one layer.
-    const layerOf = (path: string): string => posix.dirname(path).replace(/\/semaphores$/, '');
+    // `Calls` owns the permit queues, which hold its calls, so those directories are one layer. So
+    // are the traces and their web page.
+    const layerOf = (path: string): string =>
+      posix.dirname(path).replace(/\/(semaphores|page.*)$/, '');
     const rankOf = (path: string): number => order.indexOf(layerOf(path));
     const sources = sourcesIn(root);
     expect(sources.map(({ path }) => path).filter((path) => rankOf(path) < 0)).toEqual(none);

@@ -4,6 +4,8 @@ import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { firstLocation, isInLibrary, isInPackage, stackOf } from './call-site.ts';
 import { packageOf } from './package-name.ts';
 
+export const mockAdvice = 'mock the client, and call sim.request() in the mock';
+
 /** A blocked call, and what to use instead. */
 export interface RefusedCall {
   /** The function's name as written in code, such as `Math.random` or `fs.promises.readFile`. */

@@ -9,14 +9,22 @@ import { Socket } from 'node:net';
 import zlib from 'node:zlib';
 import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simulator-hooks.ts';
 import { firstLocation, isInLibrary, stackOf } from '../call-sites/call-site.ts';
-import { RealWorldError, type RefusedCall } from '../call-sites/real-world-error.ts';
+import type { RefusedCall } from '../call-sites/real-world-error.ts';
+import { mockAdvice } from '../call-sites/real-world-error.ts';
 import { awaitIfImport } from '../node-apis/hooks-thread.ts';
 import { copiesPackageImports } from '../node-apis/module-copies.ts';
 import { guardWith, isCallable, type Patch, patch, patchOwn } from '../node-apis/patch.ts';
 import { awaitIfAddon } from '../node-apis/pool-work.ts';
+import { virtualSockets } from '../node-apis/virtual-socket.ts';
 import type { Application } from '../world/application.ts';
-import { currentApplication, currentRun, isLate, runIn } from '../world/run-context.ts';
-import { mockAdvice, realWorkAdvice } from './guarded-names.ts';
+import {
+  currentApplication,
+  currentRun,
+  isLate,
+  reportEscape,
+  runIn,
+} from '../world/run-context.ts';
+import { realWorkAdvice } from './guarded-names.ts';
 
 const peerAdvice =
   'call createPeer() inside node.run(). If a module keeps the peer, import ' +
@@ -76,8 +84,6 @@ function sharedPeerAdvice(): string {
     `or later: on Node ${process.versions.node}, all processes share those files`
   );
 }
-
-export const virtualSockets: WeakSet<Socket> = new WeakSet();
 
 /** Guards writes to a connection from before the run. Standard streams have an `fd`. */
 export function patchSocketWrites(): Patch[] {
@@ -187,11 +193,4 @@ function onResource(id: number, type: string, ...[, resource]: [number, object])
 function cancelTimer(timer: object): void {
   if ('_onImmediate' in timer) timer._onImmediate = () => {};
   else void Promise.resolve().then(() => (timer as NodeJS.Timeout).close());
-}
-
-/** Fails the current run, even if the caller swallows the returned error. */
-export function reportEscape(call: RefusedCall): RealWorldError {
-  const error = new RealWorldError(call, reportEscape);
-  currentRun()?.onViolation?.(error);
-  return error;
 }

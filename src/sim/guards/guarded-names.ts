@@ -18,8 +18,7 @@ import tls from 'node:tls';
 import workerThreads from 'node:worker_threads';
 import zlib from 'node:zlib';
 import type { RefusedCall } from '../call-sites/real-world-error.ts';
-
-export const mockAdvice = 'mock the client, and call sim.request() in the mock';
+import { mockAdvice } from '../call-sites/real-world-error.ts';
 
 export const realWorkAdvice = 'use the synchronous version, or wrap this call in sim.real()';
 

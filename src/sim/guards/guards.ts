@@ -32,6 +32,7 @@ import { patchDispatchers } from '../node-apis/virtual-fetch.ts';
 import { networkStandIns, patchAgentNames } from '../node-apis/virtual-network.ts';
 import { patchProcess } from '../node-apis/virtual-process.ts';
 import { patchServerClose } from '../node-apis/virtual-server.ts';
+import { virtualSockets } from '../node-apis/virtual-socket.ts';
 import { timerStandIns, VirtualTimer } from '../node-apis/virtual-timers.ts';
 import {
   type Clock,
@@ -42,7 +43,7 @@ import {
   runIn,
   type ViolationListener,
 } from '../world/run-context.ts';
-import { detectEscapes, patchSocketWrites, patchZlibStreams, virtualSockets } from './escapes.ts';
+import { detectEscapes, patchSocketWrites, patchZlibStreams } from './escapes.ts';
 import { guardedNames } from './guarded-names.ts';
 import { setLatePatches, watchLateCode } from './late-code.ts';
 import { patchListeners } from './listeners.ts';

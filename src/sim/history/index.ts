@@ -1,7 +1,5 @@
-/** Lock histories: their format, and functions to record, check, write and read them. */
+// Lock histories: their format, and functions to record, check, write and read them.
 
-/** @deprecated Use `checkHistory`, or convert the output of `formatHistory`. */
-export { type JepsenModel, toJepsen, toPorcupine } from '../deprecated/other-checkers.ts';
 export { type CheckHistoryOptions, checkHistory } from './check-history.ts';
 export { HistoryError } from './history-error.ts';
 export type { HistoryModel, HistoryModelName } from './lock-rules.ts';

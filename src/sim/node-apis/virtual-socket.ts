@@ -5,11 +5,13 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import type { Socket } from 'node:net';
-import { reportEscape, virtualSockets } from '../guards/escapes.ts';
-import { type Clock, callCatching, currentRun } from '../world/run-context.ts';
+import { type Clock, callCatching, currentRun, reportEscape } from '../world/run-context.ts';
 import type { Address } from '../world/tcp.ts';
 import type { Segment, TcpEnd } from '../world/tcp-end.ts';
 import { VirtualTimer } from './virtual-timers.ts';
+
+/** The sockets that the guards must not mistake for real connections. */
+export const virtualSockets: WeakSet<Socket> = new WeakSet();
 
 type Done = (error?: Error | null) => void;
 

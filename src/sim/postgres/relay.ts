@@ -6,7 +6,7 @@
 import { messageOf } from '../../peer/api/thrown-values.ts';
 import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 import { throwInvalid } from '../input/argument-checks.ts';
-import { callReal } from '../scenario/outside.ts';
+import { callReal } from '../state/call-real.ts';
 import type { RunState } from '../state/run-state.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';
 import { type Batch, ClientStream } from './client-stream.ts';

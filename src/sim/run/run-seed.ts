@@ -7,10 +7,11 @@
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
+import { requireOwnPeer } from '../guards/escapes.ts';
 import { runGuarded } from '../guards/guards.ts';
 import type { ResolvedSim } from '../options/resolve-sim.ts';
-import { callReal } from '../scenario/outside.ts';
 import { Sim } from '../scenario/sim.ts';
+import { callReal } from '../state/call-real.ts';
 import type { GoalTracker } from '../state/goal-tracker.ts';
 import { RunState, type RunStateFailure, type RunStateSetup } from '../state/run-state.ts';
 import { SimHangError } from '../state/sim-errors.ts';
@@ -107,6 +108,7 @@ function simulationOf(runState: RunState): Simulation {
     hasEnded: false,
     real: (what, act) => callReal(runState, act, what),
     onCreatePeer: (options) => serviceChecks.onCreatePeer(options),
+    onPeerUsed: requireOwnPeer,
     takeExitCode: () => serviceChecks.takeExitCode(),
   };
 }

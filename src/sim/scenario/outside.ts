@@ -1,19 +1,16 @@
 /** Simulates calls to an external service, such as a database, over links that can fail. */
 
-import { nodeTimers } from '../../peer/runtime/node-timers.ts';
 import { outside } from '../options/resolve-sim.ts';
+import { callAsync } from '../state/call-real.ts';
 import type { RunState } from '../state/run-state.ts';
 import type { Point } from '../world/point.ts';
 import type { Process } from '../world/process.ts';
-import { runIn, runOn } from '../world/run-context.ts';
+import { runOn } from '../world/run-context.ts';
 
 interface OutsideCall<Result> {
   readonly act: () => Result | Promise<Result>;
   readonly label?: string | undefined;
 }
-
-/** Maximum real time for one call of `sim.real`. */
-const realMsMax = 30_000;
 
 /**
  * Runs `act` outside any simulated machine after one network delay, and returns its result after a
@@ -80,34 +77,4 @@ export function callOutside<Result>(
     if (!points.defersRequests) return leave();
     kernel.after(0, { kind: 'turn', actor: process, detail: 'request', run: leave });
   });
-}
-
-/** Runs `act` outside the simulation. Virtual time stands still until it has finished. */
-export function callReal<Result>(
-  runState: RunState,
-  act: () => Result | Promise<Result>,
-  what = 'sim.real()',
-): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    runState.world.kernel.waitFor((done) => {
-      if (runState.failure !== null) return done();
-      const giveUp = (): void => {
-        const message =
-          `${what} did not finish within ${realMsMax} ms. Virtual time stands still during ` +
-          'the call, so it must not wait for a simulated node, or for a row that one has locked';
-        runState.fail('real world', new Error(message));
-        done();
-      };
-      void runIn(undefined, async () => {
-        const timer = nodeTimers.setTimeout(giveUp, realMsMax);
-        await callAsync(act).then(resolve, reject);
-        nodeTimers.clearTimeout(timer);
-        done();
-      });
-    });
-  });
-}
-
-async function callAsync<Result>(act: () => Result | Promise<Result>): Promise<Result> {
-  return await act();
 }

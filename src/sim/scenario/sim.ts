@@ -2,16 +2,16 @@
 
 import { describeValue } from '../../peer/api/words.ts';
 import type { Shape } from '../faults/fault.ts';
-import { reportEscape } from '../guards/escapes.ts';
 import { functionOf, knownOptions, msOf, throwInvalid } from '../input/argument-checks.ts';
 import { outside } from '../options/resolve-sim.ts';
 import { PostgresRelay, type SimPostgresClient } from '../postgres/relay.ts';
+import { callReal } from '../state/call-real.ts';
 import { isAssertion } from '../state/is-assertion.ts';
 import type { RunState } from '../state/run-state.ts';
 import type { Point } from '../world/point.ts';
 import { Process } from '../world/process.ts';
-import { currentRun } from '../world/run-context.ts';
-import { callOutside, callReal } from './outside.ts';
+import { currentRun, reportEscape } from '../world/run-context.ts';
+import { callOutside } from './outside.ts';
 import { SimDeployment } from './sim-deployment.ts';
 import { SimLink } from './sim-link.ts';
 import { SimNode, type SimNodeName } from './sim-node.ts';

@@ -9,14 +9,13 @@ import type {
   Timer,
 } from '../../peer/runtime/runtime.ts';
 import type { Transport } from '../../peer/runtime/transport.ts';
-import { requireOwnPeer } from '../guards/escapes.ts';
 import { Application } from './application.ts';
 import type { Equipment } from './discovery.ts';
 import type { Disk } from './disk.ts';
 import type { Kernel } from './kernel.ts';
 import type { Machine } from './machine.ts';
 import type { Stream } from './random.ts';
-import { runOn } from './run-context.ts';
+import { currentRun, runOn } from './run-context.ts';
 import type { Actor, Scheduled, Task } from './schedule.ts';
 
 interface ProcessSetup {
@@ -77,7 +76,7 @@ export class Process implements Runtime, Actor {
         if (this.#isAlive) setup.watcher.onEnd?.(core, end);
       },
       onAsk: (ask) => {
-        requireOwnPeer(this.application);
+        currentRun()?.simulation?.onPeerUsed(this.application);
         return setup.watcher.onAsk?.(ask);
       },
       onCaught: (error, from) => {

@@ -1,7 +1,7 @@
 /** Tracks which run, and which simulated process, the calling code belongs to. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { RealWorldError } from '../call-sites/real-world-error.ts';
+import { RealWorldError, type RefusedCall } from '../call-sites/real-world-error.ts';
 import type { Application } from './application.ts';
 import type { Stream } from './random.ts';
 import type { Tcp } from './tcp.ts';
@@ -33,6 +33,8 @@ export interface Simulation {
   /** Runs `act` while virtual time stands still. `what` names it in the error for a timeout. */
   real<T>(what: string, act: () => T | Promise<T>): Promise<T>;
   onCreatePeer(options: unknown): void;
+  /** Called for each call to the peer of the process that runs `owner`. */
+  onPeerUsed(owner: Application): void;
   /** Returns the value that simulated code has assigned to `process.exitCode`, and undoes that. */
   takeExitCode(): number;
 }
@@ -91,4 +93,11 @@ export function callCatching(callback: () => unknown): void {
     // `process.exit()` throws in order to stop its caller.
     if (!clock?.application?.hasExited) onUncaught(error, clock?.name);
   }
+}
+
+/** Fails the current run, even if the caller swallows the returned error. */
+export function reportEscape(call: RefusedCall): RealWorldError {
+  const error = new RealWorldError(call, reportEscape);
+  currentRun()?.onViolation?.(error);
+  return error;
 }
