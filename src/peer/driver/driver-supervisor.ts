@@ -25,7 +25,7 @@ import { messageOf } from '../api/thrown-values.ts';
 import { Succession } from '../connections/succession.ts';
 import { setBackWarning, staleWarning } from '../events/warnings.ts';
 import { oldProcessMsMax } from '../options/limits.ts';
-import { type CoreContext } from './core-context.ts';
+import type { CoreContext } from './core-context.ts';
 import { Driver, type DriverStart } from './driver.ts';
 import { DurableState } from './durable-state.ts';
 import { crashError } from './lifecycle.ts';

@@ -34,7 +34,7 @@ import {
 } from '../events/warnings.ts';
 import { Alarm } from '../runtime/alarm.ts';
 import type { Runtime, WatchedCore } from '../runtime/runtime.ts';
-import { type CoreContext } from './core-context.ts';
+import type { CoreContext } from './core-context.ts';
 import type { Unsaved } from './durable-state.ts';
 import { EarlyFrames } from './early-frames.ts';
 import { type Interruption, Interruptions } from './interruptions.ts';

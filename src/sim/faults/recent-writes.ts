@@ -11,9 +11,14 @@ const harmless = [
   /^set\s+((constraints|local|names|role|session|time|transaction)\s|[\w.]+(\s*=|\s+to\s))/i,
 ];
 
+const transactionWords =
+  'and|deferrable|deferred|exclusive|immediate|isolation|not|read|transaction|work';
+
 /** SQL that starts or finishes a transaction. A label such as `commit offset` is a write. */
-const transactionBoundary =
-  /^(begin|commit|rollback|start(?=\s+transaction))($|\s+(and|deferrable|deferred|exclusive|immediate|isolation|not|read|transaction|work)\b)/i;
+const transactionBoundary = new RegExp(
+  String.raw`^(begin|commit|rollback|start(?=\s+transaction))($|\s+(${transactionWords})\b)`,
+  'i',
+);
 const stringOrComment = /'[^']*'|\/\*.*?\*\/|(?<![^\s;])--.*?$/gms;
 
 /** A request without a label is described by its function's source, which has no values. */

@@ -74,7 +74,7 @@ function guardOn(original: Callable): Callable {
   });
 }
 
-/** Node finds a wrapped listener through the wrapper's `listener` property, as it does for `once`. */
+/** Node finds a wrapped listener through the wrapper's `listener` property, as with `once`. */
 function bindListener(run: Run, listener: Callable): Callable {
   const added: Callable = Reflect.get(listener, 'listener') ?? listener;
   function bound(this: unknown, ...args: unknown[]): unknown {

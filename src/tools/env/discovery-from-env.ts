@@ -3,7 +3,7 @@
  */
 
 import { isRecord } from '../../peer/codec/shapes.ts';
-import { type RawOptions } from '../../peer/options/checks.ts';
+import type { RawOptions } from '../../peer/options/checks.ts';
 import { sourceOf } from '../../peer/options/resolve-discovery.ts';
 import { type Environment, refuseVariable } from './values.ts';
 

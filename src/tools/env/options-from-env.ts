@@ -5,7 +5,7 @@
 import { ConfigError } from '../../peer/api/errors.ts';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import { isRecord } from '../../peer/codec/shapes.ts';
-import { type RawOptions } from '../../peer/options/checks.ts';
+import type { RawOptions } from '../../peer/options/checks.ts';
 import { aloneOptions } from '../../peer/options/explicitly-alone.ts';
 import { limitNames } from '../../peer/options/limits.ts';
 import { resolveOptions } from '../../peer/options/resolve-options.ts';

@@ -6,7 +6,7 @@
 import { ConfigError } from '../../peer/api/errors.ts';
 import { describeValue } from '../../peer/api/words.ts';
 import { isRecord } from '../../peer/codec/shapes.ts';
-import { type RawOptions } from '../../peer/options/checks.ts';
+import type { RawOptions } from '../../peer/options/checks.ts';
 import { isList } from '../../peer/options/voter-url.ts';
 import { votersMax } from '../../protocol/model/configuration.ts';
 import { type Environment, parseList, readVariable, refuseVariable } from './values.ts';

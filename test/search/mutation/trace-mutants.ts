@@ -230,7 +230,7 @@ A holder joins the announced mesh without carrying over its locks, and loses a v
   },
   {
     wrong: /b opens[\s\S]*^nolinks c no/m,
-    ...parseMutant(`unlinked-holder-counts-as-gathered: check bootstrapper-awaits-the-locks, rules 13.17
+    ...parseMutant(`unlinked-holder-is-gathered: check bootstrapper-awaits-the-locks, rules 13.17
 A bootstrapping peer opens its mesh before a holder has sent its locks, and can grant them again.
 @ src/protocol/discovery/bootstrap.ts
 - (!holdsLocks || gathered.includes(id))

@@ -188,7 +188,8 @@ test("a listener that a late scenario triggers cannot write to the test's connec
 test("a package's own emitter still works for real, even if a process created it", async () => {
   const output = await outputOf(`
     let shared;
-    const lazily = () => (shared ??= new EventEmitter().on('use', () => setTimeout(log, 1, 'used')));
+    const onUse = () => setTimeout(log, 1, 'used');
+    const lazily = () => (shared ??= new EventEmitter().on('use', onUse));
     await simulate(() => void lazily());
     lazily().emit('use');`);
   expect(output).toEqual(['passed', 'used']);
