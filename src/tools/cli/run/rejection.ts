@@ -3,8 +3,10 @@
  * must give up, because the instances cannot bootstrap a mesh while it keeps trying to join.
  */
 
+import type { Peer } from '../../../peer/api/peer.ts';
 import type { AddressStatus, PeerStatus } from '../../../peer/api/status.ts';
 import { isMismatch } from '../../../peer/discovery/explanations.ts';
+import { peerParts } from '../../../peer/peer-parts.ts';
 import { idPrefix } from './run-options.ts';
 
 export interface Rejection {
@@ -30,6 +32,14 @@ export function rejectionOf({ discovery, id, state }: PeerStatus): Rejection | n
   });
   if (by === undefined || others.some(mayAccept)) return null;
   return { by, giveUpAfterMs: others.length === 0 ? shortWaitMs : longWaitMs };
+}
+
+/** Returns whether the instances reject the peer because it names a different service. */
+export function isInOtherMesh(peer: Peer): boolean {
+  const status = peer.status();
+  if (status.discovery !== null) return rejectionOf(status)?.by.cause === 'mesh';
+  const links = peerParts.get(peer)?.core.driver.linkStatus() ?? [];
+  return links.some((link) => link.state === 'down' && link.cause?.option?.name === 'mesh');
 }
 
 /**

@@ -11,8 +11,8 @@ import { commandFor } from '../../report/text.ts';
 import { Failure } from '../failure.ts';
 import { print } from '../output.ts';
 import { printNotice } from './notice.ts';
-import { rejectionOf } from './rejection.ts';
-import type { RunFlags } from './run-options.ts';
+import { isInOtherMesh, rejectionOf } from './rejection.ts';
+import { type RunFlags, seeHelp } from './run-options.ts';
 
 export interface LockRequest extends RunFlags {
   readonly name: string;
@@ -60,7 +60,8 @@ export async function takeLock(peer: Peer, request: LockRequest): Promise<Lock> 
     signal.throwIfAborted();
     if (!stop.signal.aborted) throw error;
     if (ifAvailable || !hasMesh()) {
-      const fix = 'See: npx lockmesh doctor';
+      // `doctor` needs no mesh name, so it would find no problem.
+      const fix = isInOtherMesh(peer) ? seeHelp : 'See: npx lockmesh doctor';
       throw new Failure('no-mesh', `The command did not run. ${explain()}`, fix);
     }
   } finally {
@@ -123,8 +124,13 @@ function watchMesh(peer: Peer, giveUp: () => void): () => string {
     const by = rejectionOf(status)?.by;
     if (by !== undefined) {
       const what = `No instance accepted the connection (${by.address}: ${by.detail})`;
-      return `${printable(what)}. ${unresponsiveFix(by.cause, false)}`;
+      const fix = isInOtherMesh(peer)
+        ? 'Set --mesh and --discover to the values that the service uses.'
+        : unresponsiveFix(by.cause, false);
+      return `${printable(what)}. ${fix}`;
     }
+    if (refusal && isInOtherMesh(peer))
+      return `${refusal}. Set --mesh to the name that the voters use.`;
     const waiting = status.discovery?.waiting;
     if (waiting && waiting.code !== 'joining') return waiting.message;
     return refusal ?? waiting?.message ?? noQuorum ?? 'Too few voters have responded';

@@ -180,6 +180,14 @@ test('it gives up if the voters accept no members, and names the option to set',
   expect(await job.ended).toEqual({ code: 69, stdout: '', stderr });
 });
 
+test('it names --mesh if fixed voters have a different mesh name', async () => {
+  const { urls, env } = await startMesh({ members: true });
+  const voters = `a=${urls.a},b=${urls.b},c=${urls.c}`;
+  const job = startJob('echo ran', env, ['--voters', voters, '--mesh', 'shop']);
+  const stderr = expect.stringMatching(/and shop on .*Set --mesh to .*run --help\n$/);
+  expect(await job.ended).toEqual({ code: 69, stdout: '', stderr });
+});
+
 test('without --timeout, it waits two minutes for a mesh, and longer for a holder', async () => {
   const discover = temporaryFolder();
   const member = await startPeer({ discover, lease: 10_000 });
@@ -205,7 +213,7 @@ test('without --timeout, it waits two minutes for a mesh, and longer for a holde
 
 test.each([
   [1, ['--secret', 'another secret of some length'], /staging.*compare the secret/s],
-  [2, ['--mesh', 'shop'], /is in mesh lockmesh.*Compare the "mesh" and "discover" options/],
+  [2, ['--mesh', 'shop'], /is in mesh lockmesh.*Set --mesh and --discover .*run --help/],
 ])('%i calls with %j exit, because they would block a bootstrap', async (count, flags, why) => {
   const env = inFolder();
   await (await startPeer({ discover: env.LOCKMESH_DISCOVER })).ready();
