@@ -46,6 +46,9 @@ Voter states:
   unreachable   not connected to the peer that the CLI queried
   refused       the voter or the queried peer refused the connection
 
+In single-host mode, status also lists the members, and shows each peer's PID.
+It then lists only the addresses at which no such peer responds.
+
 Address results (status shows the first 10 addresses; doctor checks them all):
   answers       a peer responded at this address
   refuses       nothing is listening, or the peer belongs to a different service

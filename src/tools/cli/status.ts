@@ -1,8 +1,9 @@
 /** Implements `lockmesh status`: shows whether the mesh can grant locks. */
 
-import type { MeshReport, MeshView } from '../observer/index.ts';
+import type { MeshReport, MeshView, PeerEntry } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
+import { isDirectorySource } from '../report/findings-discovery.ts';
 import { askedStatus, usesDiscovery } from '../report/findings-model.ts';
 import type { Line } from '../report/line.ts';
 import {
@@ -23,7 +24,7 @@ export async function status(view: MeshView): Promise<CommandResult> {
   const [report, locks] = await Promise.all([view.report(), view.locks({ semaphores: true })]);
   const verdict = verdictOf(report);
   const lines: (Line | string)[] = [verdict, ...waitLines(report), ...epochLines(report), ''];
-  const voters = voterTable(report);
+  const voters = peerTable(report, listedMembers(report));
   if (voters.length > 0) lines.push(...voters, '');
   lines.push(...discoveryLines(report), describeLoad(report));
   const members = report.peers.length - report.mesh.voters.length;
@@ -49,25 +50,53 @@ export async function status(view: MeshView): Promise<CommandResult> {
 function discoveryLines(report: MeshReport): Lines {
   const text = describeDiscovery(report);
   if (text === null) return [];
-  const rows = addressRows(report).map(({ address, result, detail }) => [address, result, detail]);
+  const listed = isSingleHost(report) ? [...voterRows(report), ...listedMembers(report)] : [];
+  const rows = addressRows(report)
+    .filter(({ result, detail }) => result !== 'answers' || !listed.some(({ id }) => id === detail))
+    .map(({ address, result, detail }) => [address, result, detail]);
   const shown = rows.slice(0, addressesShown);
   const more = rows.length > shown.length ? [`and ${rows.length - shown.length} more`] : [];
   const head = ['ADDRESS', 'RESULT', 'PEER OR REASON'];
   return [text, ...(rows.length > 0 ? table([head, ...shown], []) : []), ...more, ''];
 }
 
-/** Returns the table of voters, or no lines if there is no mesh yet. */
-export function voterTable(report: MeshReport): Line[] {
+/** Returns the table of voters and the given members, or no lines if there is no mesh yet. */
+export function peerTable(report: MeshReport, members: readonly PeerEntry[] = []): Line[] {
   if (report.mesh.voters.length === 0) return [];
-  const rows = voterRows(report).map((voter) => [
+  // A socket's file name does not help an operator to find its process.
+  const hasPids = isSingleHost(report);
+  const detailsOf = ({ address, report: own }: PeerEntry): string[] => [
+    `${own?.counts.held ?? '?'}`,
+    `${own?.counts.waiting ?? '?'}`,
+    hasPids ? `${own?.pid ?? '?'}` : (address ?? ''),
+  ];
+  const voters = voterRows(report).map((voter) => [
     voter.id,
     formatVoterState(voter.state),
     voter.since === null ? '' : formatDuration(report.at - voter.since),
-    `${voter.report?.counts.held ?? '?'}`,
-    `${voter.report?.counts.waiting ?? '?'}`,
-    voter.address ?? '',
+    ...detailsOf(voter),
   ]);
-  return table([['VOTER', 'STATE', 'FOR', 'HELD', 'WAITING', 'ADDRESS'], ...rows], [2, 3, 4]);
+  const others = members.map((member) => [member.id, 'member', '', ...detailsOf(member)]);
+  const head = [
+    hasPids ? 'PEER' : 'VOTER',
+    'STATE',
+    'FOR',
+    'HELD',
+    'WAITING',
+    hasPids ? 'PID' : 'ADDRESS',
+  ];
+  return table([head, ...voters, ...others], [2, 3, 4]);
+}
+
+/** Across hosts, the address table shows the members instead. */
+function listedMembers(report: MeshReport): PeerEntry[] {
+  if (!isSingleHost(report) || report.mesh.voters.length === 0) return [];
+  return report.peers.filter(({ role }) => role === 'member');
+}
+
+function isSingleHost(report: MeshReport): boolean {
+  const discovery = askedStatus(report)?.discovery;
+  return discovery ? isDirectorySource(discovery.source) : false;
 }
 
 /** Returns one line per finding, except those that the verdict or `waitLines` already covers. */

@@ -15,7 +15,7 @@ import { describeLoad, epochLines, verdictOf, waitLines } from '../report/summar
 import { formatTime } from '../report/text.ts';
 import { lockTable, namesPerQuery, showLock, unansweredLines } from './locks.ts';
 import { type Lines, paint } from './output.ts';
-import { findingLines, voterTable } from './status.ts';
+import { findingLines, peerTable } from './status.ts';
 import { wrap } from './table.ts';
 
 type Mode =
@@ -149,7 +149,7 @@ export class WatchScreen {
       ...epochLines(report),
       ...findingLines(report),
     ];
-    const mesh = screenRows([...top, '', ...voterTable(report)]);
+    const mesh = screenRows([...top, '', ...peerTable(report)]);
     const notes = ['', describeLoad(report), ...unansweredLines(locks)];
     if (locks.truncated) notes.push('Some locks are not listed. Press / to search all locks.');
     const head = [...mesh.slice(0, Math.ceil(height / 2)), ...screenRows(notes)];

@@ -4,6 +4,8 @@ import { expect, test } from 'vitest';
 import { packageVersion } from '../../../src/tools/observer/own-report.ts';
 import { run } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
+import { startPeer, untilSettled } from '../../support/real-peers.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { startMesh, waitFor } from './mesh.ts';
 
 test('status reports whether locks are being granted as voters stop', async () => {
@@ -26,6 +28,26 @@ test('status reports whether locks are being granted as voters stop', async () =
   const down = await run(['status', '--json'], env);
   expect(JSON.parse(down.stdout)).toMatchObject({ from: 'a', grants: 'none', spare: 0 });
   expect(down.code).toBe(1);
+});
+
+test('in single-host mode, status lists each peer once, and only problem addresses', async () => {
+  const discover = temporaryFolder();
+  const [voter, member] = [await startPeer({ discover }), await startPeer({ discover })];
+  await untilSettled([voter, member]);
+  const { code, stdout } = await run(['status', '--discover', discover]);
+  expect(stdout.split('\n').filter((line) => /^(PEER|\S+-\w+) /.test(line))).toEqual([
+    expect.stringMatching(/^PEER +STATE +FOR +HELD +WAITING +PID$/),
+    expect.stringMatching(`^${voter.id} +voting .* ${process.pid}$`),
+    expect.stringMatching(`^${member.id} +member .* ${process.pid}$`),
+  ]);
+  expect(stdout).not.toMatch(/\.sock|ADDRESS/);
+  expect(code).toBe(0);
+
+  const other = await startPeer({ discover, mesh: 'shop' });
+  await eventually(async () => {
+    const { stdout } = await run(['status', '--discover', discover]);
+    expect(stdout.match(/^\w+\.sock .*/gm)).toEqual([expect.stringContaining(other.id)]);
+  });
 });
 
 test('locks names the holder and the waiter, and steal passes the lock to the waiter', async () => {
