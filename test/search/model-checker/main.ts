@@ -39,9 +39,10 @@ function main(): void {
   }
   const chosen = select(
     positionals.length > 0 ? positionals.map(findScope) : defaultScopes,
-    values,
+    { only: values.only },
     large,
   );
+  if (values.list) printAndExit(chosen.map(describeScope));
   const families = [...new Set(chosen.map(familyOf))];
   const job: Job = {
     scopes: families.flatMap((family) => chosen.filter((scope) => familyOf(scope) === family)),
@@ -56,6 +57,10 @@ function main(): void {
         if (code !== 0) process.exitCode = 1;
       });
   }
+}
+
+function describeScope(scope: AnyScope): string {
+  return 'platform' in scope ? `${scope.name.padEnd(32)} ${scope.description}` : scope.name;
 }
 
 function readFlags() {

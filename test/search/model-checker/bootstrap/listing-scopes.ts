@@ -57,6 +57,7 @@ const handoff = { lateReports: 1, quorums: 1, moves: 1 };
 export const listingScopes: readonly BootstrapScope[] = [
   {
     name: 'bootstrap-k8s-late-listing',
+    description: 'a peer bootstraps behind a partition before an older pod is listed',
     platform: 'kubernetes',
     isHealthy: true,
     // The answer of c offsets the refusal of b, which would otherwise block a (rule 13.8).
@@ -70,6 +71,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-k8s-old-list',
+    description: "a slow lookup hides the voter that renews an unlisted holder's lock",
     platform: 'kubernetes',
     isHealthy: true,
     // The answer of b offsets the refusal of c.
@@ -83,6 +85,8 @@ export const listingScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-k8s-late-status',
+    description:
+      "a restarted pod gets the vote while its previous container's statuses are in transit",
     platform: 'kubernetes',
     isHealthy: true,
     peers: ['later', 'voter', 'new'],
@@ -101,6 +105,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...reusedAddress,
     name: 'bootstrap-k8s-reused-ip',
+    description: 'a pod outside the selector has the IP address of a dead pod that is still listed',
     neverListed: 'a',
     budgets: { beats: 6, delays: 1, partitions: 1 },
     goals: ['b opens', 'opens after all delays'],
@@ -108,6 +113,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...reusedAddress,
     name: 'bootstrap-k8s-reused-ip-late',
+    description: 'as k8s-reused-ip, for a matching pod that is listed late',
     unlisted: 'a',
     budgets: { beats: 6, delays: 1, partitions: 1 },
     // The dead pod is removed before this pod is listed.
@@ -117,6 +123,8 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...reusedAddress,
     name: 'bootstrap-k8s-no-pod-name',
+    description:
+      'as k8s-reused-ip, but the token names no pod, so the peer votes until the entry is removed',
     // The peer takes the dead pod's entry for its own, so only rule 13.22 protects the next mesh.
     tokenNamesNoPod: true,
     neverListed: 'a',
@@ -126,6 +134,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...removedLabel,
     name: 'bootstrap-k8s-removed-label',
+    description: 'the only voter loses its label, and the partition begins at any time',
     budgets: { beats: 7, partitions: 1 },
     // The partition may begin at any later time.
     prelude: 'beat',
@@ -139,6 +148,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...removedLabel,
     name: 'bootstrap-k8s-short-lease',
+    description: 'as k8s-removed-label, with a lease of 2 s',
     timing: { beatMs: 1_000, leaseMs: 2_000 },
     budgets: { beats: 7, partitions: 1 },
     prelude: 'beat',
@@ -147,6 +157,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...removedLabel,
     name: 'bootstrap-k8s-firewall',
+    description: 'as k8s-removed-label, with refused connections and a list that is 1 s late',
     // The voter lists every 2 s, and must have the result before its deadline.
     timing: { beatMs: 1_000, leaseMs: 4_000 },
     lookUpMsMax: 1_000,
@@ -161,6 +172,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...removedLabel,
     name: 'bootstrap-k8s-unlabeled-member',
+    description: 'a member gets the vote after it has lost its label',
     peers: ['member', 'later', 'voter'],
     successors: 'a',
     victims: 'c',
@@ -173,6 +185,9 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...unlistedHolder,
     name: 'bootstrap-k8s-job',
+    description:
+      'an unlisted voter serves an unlisted holder, whose lock overlaps the ' +
+      'new mesh by at most 1 s',
     overlapMsMax: 1_000,
     budgets: { beats: 8, partitions: 1 },
     prelude: 'publish b, unlabel a',
@@ -180,6 +195,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...unlistedHolder,
     name: 'bootstrap-k8s-job-empty-list',
+    description: 'as k8s-job, after an empty list, with an overlap of at most 3 s',
     overlapMsMax: 3_000,
     budgets: { beats: 8, partitions: 1 },
     prelude: 'partition, unlabel a',
@@ -187,6 +203,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...removedLabel,
     name: 'bootstrap-k8s-sidecar',
+    description: 'the voter runs in a sidecar, and its pod is reported as stopped',
     unlabeled: '',
     sidecars: 'a',
     isFirewall: true,
@@ -195,6 +212,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-k8s-busy-sidecar',
+    description: 'as k8s-sidecar, but the voter reads no list',
     platform: 'kubernetes',
     isHealthy: true,
     // The passive voter stands for one that is too busy to read a list.
@@ -205,11 +223,21 @@ export const listingScopes: readonly BootstrapScope[] = [
     budgets: { beats: 4, delays: 1, partitions: 1 },
     goals: ['b is reported as stopped while it runs', 'a waits for a hidden voter'],
   },
-  { ...batchProgram, name: 'bootstrap-dns-never-listed' },
-  { ...batchProgram, name: 'bootstrap-dns-long-delay', longDelay: 'cd' },
+  {
+    ...batchProgram,
+    name: 'bootstrap-dns-never-listed',
+    description: 'a peer that DNS never lists gets the vote, and serves an unlisted holder',
+  },
+  {
+    ...batchProgram,
+    name: 'bootstrap-dns-long-delay',
+    description: "as dns-never-listed, but both have three times the service's delay",
+    longDelay: 'cd',
+  },
   {
     ...batchProgram,
     name: 'bootstrap-dns-voter-omits',
+    description: 'a voter whose list omits a peer exchanges notes with it, and gives it the vote',
     // The voter reads real lists, and must not tell the batch program that they contain it.
     peers: ['later', 'voter', 'member'],
     active: 'abc',
@@ -221,6 +249,7 @@ export const listingScopes: readonly BootstrapScope[] = [
   {
     ...batchProgram,
     name: 'bootstrap-dns-voter-lists',
+    description: "a peer learns only from the voter's note that it is listed, and gets the vote",
     peers: ['later', 'voter', 'member'],
     active: 'abc',
     neverListed: '',

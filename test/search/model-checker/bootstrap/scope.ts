@@ -48,6 +48,8 @@ export type Goal =
 
 export interface BootstrapScope {
   readonly name: string;
+  /** The situation that the scope covers, which `--list` prints. */
+  readonly description: string;
   readonly platform: keyof typeof timings;
   /** The peers a, b, c and so on, in the order of rule 13.4. */
   readonly peers: readonly Kind[];

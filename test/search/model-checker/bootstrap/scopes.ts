@@ -16,6 +16,7 @@ const inDelay = 'list a, ask a>b, beat';
 export const bootstrapScopes: readonly BootstrapScope[] = [
   {
     name: 'bootstrap-rivals',
+    description: 'two holders both try to bootstrap',
     platform: 'directory',
     peers: ['holder', 'holder'],
     active: 'ab',
@@ -24,6 +25,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-late-rival',
+    description: 'the peer that is first in line (rule 13.4) starts at any time',
     platform: 'directory',
     peers: ['later', 'holder'],
     active: 'ab',
@@ -33,6 +35,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-rival-crash',
+    description: 'either of two competing peers crashes',
     platform: 'directory',
     peers: ['new', 'holder'],
     active: 'ab',
@@ -42,6 +45,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-rivals-and-holder',
+    description: 'two bootstrapping peers compete for a holder',
     platform: 'directory',
     peers: ['later', 'new', 'holder'],
     active: 'ab',
@@ -50,6 +54,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-holders',
+    description: 'three holders, with a crash',
     platform: 'directory',
     peers: ['holder', 'holder', 'holder'],
     budgets: { beats: 2, delays: 1, crashes: 1 },
@@ -57,6 +62,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-second-announcement',
+    description: 'timeouts restart the wait',
     platform: 'directory',
     peers: ['new', 'holder'],
     budgets: { beats: 4, delays: 1, timeouts: 2 },
@@ -64,6 +70,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-twice',
+    description: 'a peer opens a mesh, hands off its vote, and bootstraps again',
     platform: 'directory',
     peers: ['new', 'new'],
     continuesAfterOpening: true,
@@ -72,6 +79,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-resigned-voter',
+    description: 'a voter resigns, then reads a discovery report that still lists it',
     platform: 'directory',
     peers: ['voter', 'member'],
     budgets: { beats: 2, delays: 1, quorums: 2 },
@@ -79,6 +87,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-late-report',
+    description: 'a late discovery report leads a peer back to the old mesh',
     platform: 'directory',
     peers: ['new', 'voter', 'holder'],
     budgets: { beats: 2, lateReports: 1, locks: 1 },
@@ -86,6 +95,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-vote-moves',
+    description: 'the vote moves to a new process, with a crash',
     platform: 'directory',
     peers: ['new', 'voter', 'later'],
     budgets: { beats: 2, lateReports: 1, moves: 1, crashes: 1 },
@@ -97,6 +107,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-hidden-voter',
+    description: 'a slow lookup hides the new voter',
     platform: 'directory',
     peers: ['new', 'new', 'voter', 'later'],
     victims: 'cd',
@@ -107,6 +118,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-vote-relay',
+    description: 'the vote moves three times, and each voter exits',
     platform: 'directory',
     peers: ['new', 'new', 'voter', 'later', 'later'],
     budgets: { beats: 2, delays: 1, lateReports: 3, moves: 3, crashes: 3 },
@@ -116,6 +128,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-late-voter',
+    description: 'a voter first listed after the announcement hands off its vote and exits',
     platform: 'directory',
     peers: ['new', 'voter', 'later', 'later'],
     budgets: { beats: 1, lateReports: 2, moves: 2, crashes: 2 },
@@ -124,6 +137,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-late-exit',
+    description: 'as late-voter, but during a slow final lookup',
     platform: 'directory',
     peers: ['new', 'voter', 'later', 'later'],
     budgets: { beats: 1, delays: 1, lateReports: 2, moves: 2, crashes: 2 },
@@ -133,6 +147,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-rivals',
+    description: 'two unlisted peers start, and both may announce',
     platform: 'dns',
     peers: ['new', 'new'],
     active: 'ab',
@@ -142,6 +157,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-partition',
+    description: 'queries between two competing peers time out',
     platform: 'dns',
     peers: ['new', 'new'],
     active: 'ab',
@@ -152,6 +168,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-young-voter',
+    description: 'the voter is not listed yet',
     platform: 'dns',
     peers: ['new', 'voter'],
     unlisted: 'b',
@@ -160,6 +177,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-young-holder',
+    description: 'a holder is not listed yet',
     platform: 'dns',
     peers: ['voter', 'later'],
     budgets: { beats: 4, delays: 1, lateReports: 1, locks: 1 },
@@ -167,6 +185,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-vote-moves',
+    description: 'the vote moves to an unlisted peer during the wait',
     platform: 'dns',
     peers: ['new', 'voter', 'later'],
     victims: 'b',
@@ -177,6 +196,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-voter-crash',
+    description: 'as dns-vote-moves, and the old voter crashes',
     platform: 'dns',
     peers: ['new', 'voter', 'later'],
     victims: 'b',
@@ -186,6 +206,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-silent-voter',
+    description: 'an unresponsive voter hands off its vote',
     platform: 'dns',
     peers: ['new', 'voter', 'later'],
     victims: 'b',
@@ -196,6 +217,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-silent-crash',
+    description: 'as dns-silent-voter, but late in the wait, and the old voter crashes',
     platform: 'dns',
     // The answer of b offsets the refusal of c, which would otherwise block a (rule 13.8).
     peers: ['new', 'new', 'voter', 'later'],
@@ -207,6 +229,8 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-broken-link',
+    description:
+      'the oldest peer cannot reach the voter and yields, so a younger peer opens the mesh',
     platform: 'dns',
     // Only b reaches the old voter, whose quorum can return at any time (rule 13.23).
     peers: ['new', 'new', 'voter'],
@@ -220,6 +244,7 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
   },
   {
     name: 'bootstrap-dns-link-returns',
+    description: 'a peer that has yielded competes again',
     platform: 'dns',
     // a yields to b, and competes with it again once c responds.
     peers: ['new', 'new', 'holder'],
