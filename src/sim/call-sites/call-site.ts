@@ -6,8 +6,10 @@
 import { isAbsolute, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The library's root directory. This file is one level below it, in `src` and in the package. */
-const libraryRoot = fileURLToPath(new URL('../', import.meta.url));
+const isBundled = !/\/call-sites\/call-site\.[jt]s$/.test(import.meta.url);
+
+/** The library's root directory: `dist/package` for the bundle in its `parts`, or else `src`. */
+const libraryRoot = fileURLToPath(new URL(isBundled ? '../' : '../../', import.meta.url));
 
 /** A lazily parsed location in the calling code. */
 export interface CallSite {
