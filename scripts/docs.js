@@ -19,6 +19,8 @@ import { MarkdownTheme, MarkdownThemeContext } from 'typedoc-plugin-markdown';
 import { lists, withLinks } from './docs-lists.js';
 
 const outputDirectory = 'docs/api';
+/** The only page in the output directory that is edited directly instead of generated. */
+const cliJsonPage = 'cli-json.md';
 const methodKinds = Kind.Method | Kind.Constructor;
 
 /** The only documented exports of `lockmesh/protocol`: the basics for using `Node`. */
@@ -35,7 +37,7 @@ const documentedProtocolExports = [
 const introduction = `# API reference
 
 See also the lists of [errors](errors.md), [warnings](warnings.md), [\`doctor\` findings](findings.md),
-[metrics](metrics.md) and [events](lockmesh.md#type-peerevents).
+[metrics](metrics.md) and [events](lockmesh.md#type-peerevents), and the [JSON output of the CLI](cli-json.md).
 
 There is one page for each entry point of the package. \`npm run docs\` generates these pages from the doc comments.
 The test suite runs every example and checks the results shown after \`// =>\`. The examples assume these variables:
@@ -295,6 +297,7 @@ async function write(fresh) {
   if (app.logger.hasErrors() || app.logger.hasWarnings())
     return 'Fix the doc comments listed above';
   for (const [file, text] of await lists()) writeFileSync(join(fresh, file), text);
+  cpSync(join(outputDirectory, cliJsonPage), join(fresh, cliJsonPage));
   if (process.argv.includes('--check')) {
     const stale = staleFiles(fresh).join(', ');
     return (
