@@ -19,6 +19,8 @@ export interface SimLoadOptions {
    * Also list the packages that require them, such as `@nestjs/passport`. The service and these
    * packages must use CommonJS.
    *
+   * Knex 0.19 needs `['knex', 'bluebird']`. TypeORM's global `getRepository` needs `['typeorm']`.
+   *
    * @default []
    */
   readonly copy?: readonly string[] | undefined;
@@ -39,10 +41,34 @@ export interface SimSleepOptions {
  * clocks. A pause delays the timers, and a crash cancels them. In the scenario function and in
  * `request()` callbacks, these APIs instead use the simulation's virtual time.
  *
- * `createPeer()` returns this process's peer, and `process.exit()` ends only this process.
+ * `createPeer()` returns this process's peer. Two different `mesh` names fail the run, and a
+ * misspelled option or a missing `discover` prints a notice.
  *
- * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
- * `pino.destination(file)`. Pino transports do not work in a simulation.
+ * `process.exit()` ends only this process. A non-zero code, also in `process.exitCode`, fails the
+ * run before the first fault or lost lock, and prints a notice afterward.
+ *
+ * `fetch` sends `accept-encoding` only if you set it, because compression middleware uses zlib
+ * streams. An HTTP server's `Date` header and `requestTimeout` use the real clock. Concurrent calls
+ * to native addons can finish in any order.
+ *
+ * A process that wakes up after its run gets no real timers or sockets, and waits forever. The same
+ * applies to its listeners on an `AbortSignal` or a Node `EventEmitter` that the test triggers.
+ *
+ * Some packages have restrictions:
+ *
+ * - Sentry: Set `registerEsmLoaderHooks: false`.
+ * - pino: Do not configure a `transport`. Write to stdout, stderr, an in-memory stream or
+ *   `pino.destination(file)`.
+ * - undici: Import it before the run, and use its default dispatcher. The global `fetch` ignores a
+ *   custom one.
+ * - msw: On Node 24 and later, do not pass through a request whose body contains a `Blob`.
+ * - `@fastify/autoload`, and other packages that import your files: Use Node 22.15 or later. On
+ *   older versions, all processes share those files.
+ * - nock does not work, because it saves timers. Use msw or a mock server.
+ * - Next.js and AdonisJS do not work, because all processes would share one application. Call your
+ *   own functions in `node.run` instead.
+ * - Drivers with native networking bypass the simulated network. Use a JavaScript driver, or mock
+ *   the client as shown in docs/testing.md#http-and-mocks.
  */
 export interface SimProcess {
   /** The id of the node. */

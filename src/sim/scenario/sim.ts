@@ -425,7 +425,18 @@ export class Sim {
   /**
    * Lets simulated code connect to the real PostgreSQL server at the client's host and port, with
    * its own driver. A row lock waits in virtual time, and a crash rolls back. All sessions end with
-   * the run, but their data stays. See docs/testing.md#postgresql for a full test and the limits.
+   * the run, but their data stays. See docs/testing.md#postgresql for a full test and more limits.
+   *
+   * Outside a transaction, only writes with bound parameters overlap. Each commits up to 1 ms after
+   * it runs. The simulator cannot find a race between statements whose values are inlined. It
+   * treats a `SELECT` as a read, unless it starts with a function call, as in
+   * `select transfer($1)`.
+   *
+   * A seed may not replay if several sessions wait for locks, because PostgreSQL wakes them in no
+   * fixed order. A failure report says so, and `twice` skips that seed with a notice. UUIDs that
+   * the database generates also differ between runs.
+   *
+   * If the service uses a different database than `client`, the simulator prints a notice.
    *
    * @param client must be connected before the simulation, as the same user as the service
    * @throws `TypeError` for an invalid client
