@@ -310,6 +310,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * peer emits a `job-failed` warning instead of rejecting a promise. Runs are not spread evenly
    * across instances: the instance whose clock is furthest ahead tends to run the job.
    *
+   * When many jobs are due at the same time, lockmesh yields to the event loop between runs.
+   *
    * @param when a cron expression or an interval. A cron expression has five fields, or six with
    * seconds first. AWS EventBridge expressions also have six fields, and are recognized by a `?` in
    * the third or fifth field. An interval is a whole number of milliseconds, at least 100.
@@ -694,6 +696,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * new one starts. On Kubernetes, check that a long `preStop` hook does not keep the old instance
    * running after the next one has started. With DNS or a function, the old instances must already
    * be listed when the update begins.
+   *
+   * In single-host mode, `close()` waits for job runs that are not saved yet for up to 5 s, or for
+   * up to 30 s of a longer `drain`.
    *
    * @returns a promise that resolves when all connections are closed
    * @throws `TypeError` if an option is invalid, in which case the peer stays open
