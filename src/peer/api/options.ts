@@ -247,6 +247,9 @@ export interface PeerLimits {
    * Maximum number of requests that a voter queues for one lock name. Additional requests are
    * rejected, unless they use `steal`.
    *
+   * Keep this limit above your number of instances. Below that number, workers and schedules still
+   * run, but schedules emit `job-late` warnings, and `runOnce` can reject.
+   *
    * @default 10_000
    */
   readonly waitersMax?: number | undefined;

@@ -131,6 +131,9 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *   the writer from being starved, only three more levels of nested readers can skip the queue
    *   after the outermost lock is released. Requests that are nested more deeply wait in the queue.
    *
+   * If any callback throws after its signal has aborted, and no caller receives the error, the
+   * error is logged at warn level unless the abort caused it.
+   *
    * @param names a name, a name with a mode, or an array of these. All are acquired atomically
    * @param work the function to run. It receives the lock, which you can destructure as
    * `({ signal, token })`
