@@ -553,6 +553,10 @@ export interface PeerOptions {
    * job's history is only stored on the voters responsible for the job's name. If a majority of
    * those voters crash, an occurrence that has already run can run again.
    *
+   * With `replicas: 3`, a name works only while two of its three voters are available. If two of
+   * five voters fail, about three in ten names are then unavailable, whereas with the default, all
+   * names keep working.
+   *
    * @default all voters
    */
   readonly replicas?: number | undefined;
@@ -588,6 +592,10 @@ export interface PeerOptions {
    *
    * In a container, mount the file's directory rather than the file itself. Symbolic links are
    * supported. See docs/fixed-voters.md.
+   *
+   * Node 26's permission model denies `fsync`, and no flag allows it. A voter with a `stateFile`
+   * then refuses to start, because a power failure could lower its fencing tokens. The saved job
+   * runs of single-host mode still work, and the operating system flushes them.
    *
    * @default none. Without a state file, tokens depend on the peers' wall clocks after a restart,
    * so they may decrease if a clock is wrong. See docs/guarantees.md
