@@ -315,6 +315,14 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * When many jobs are due at the same time, lockmesh yields to the event loop between runs.
    *
+   * Six-field cron expressions that contain `?` come in two dialects:
+   *
+   * - With `?` in the third or fifth field, the expression is parsed as in AWS EventBridge. In that
+   *   format, Sunday is 1, so `0 9 ? * 2 *` means Monday at 9:00. The last field is the year and
+   *   must be `*`.
+   * - `0 0 9 ? * 2` means Tuesday at 9:00, as in Spring. The same expression means Monday in
+   *   Quartz, so lockmesh emits a warning. Write `TUE` or `MON` to avoid the ambiguity.
+   *
    * @param when a cron expression or an interval. A cron expression has five fields, or six with
    * seconds first. AWS EventBridge expressions also have six fields, and are recognized by a `?` in
    * the third or fifth field. An interval is a whole number of milliseconds, at least 100.
@@ -594,6 +602,10 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    * The peer loads the dashboard code on the first request, and only queries the mesh while a
    * browser tab is open. All tabs served by one handler share a single update per second. Searching
    * generates at most 16 additional queries per second.
+   *
+   * If one of three instances is frozen, or is rejected by the others (for example because its
+   * secret is wrong), the other two continue with a single voter. Both the dashboard and the first
+   * line of `lockmesh status` then warn that an instance listed by discovery is not participating.
    *
    * @throws `TypeError` if an option is invalid
    * @example

@@ -236,7 +236,6 @@ export interface SimOptions {
    * `seeds`. An empty string or `undefined` is the same as omitting the option.
    *
    * A token from a different version of lockmesh still runs its seed, but the run can differ.
-   *
    * The simulator prints a notice if the lock protocol's behavior has changed since that version.
    */
   readonly replay?: string | undefined;
@@ -250,7 +249,6 @@ export interface SimOptions {
   readonly seeds?: number | readonly number[] | undefined;
   /**
    * Whether to rerun a failing seed with fewer faults, to find out which ones cause the failure.
-   *
    * This takes up to 120 reruns.
    *
    * @default true

@@ -30,6 +30,9 @@ export interface HtmlOptions {
 /**
  * Renders a trace as a self-contained HTML page.
  *
+ * For a simulation's trace, the page shows requests and locks, and opens at the failure or the last
+ * fault.
+ *
  * @returns the HTML, which you can write to a file and open in a browser
  * @example
  * ```ts
