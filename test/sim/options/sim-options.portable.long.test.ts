@@ -230,7 +230,7 @@ describe('replay tokens', () => {
   });
 });
 
-describe('fewest()', () => {
+describe('shrinkList()', () => {
   test.each([
     [[], 1],
     [[7], 20],

@@ -14,7 +14,7 @@ import {
   swarm,
 } from '../../../src/sim/index.ts';
 import { resolveSim } from '../../../src/sim/options/resolve-sim.ts';
-import { type RunSetup, runOnce } from '../../../src/sim/run/run-seed.ts';
+import { type RunSetup, runSeed } from '../../../src/sim/run/run-seed.ts';
 
 /** Three nodes take turns with a lock, and log each event to `lines`. */
 async function takeTurns(sim: Sim, lines: string[]): Promise<void> {
@@ -92,7 +92,7 @@ describe('runSim()', () => {
     const hashOf = async (more: Partial<RunSetup>): Promise<string> => {
       const lines: string[] = [];
       const setup = { sim, seed: 7, steps: [], ...more };
-      const { failure, hash } = await runOnce(setup, (each) => takeTurns(each, lines));
+      const { failure, hash } = await runSeed(setup, (each) => takeTurns(each, lines));
       expect(failure).toBeNull();
       return hash;
     };
