@@ -54,21 +54,16 @@ export interface SimSleepOptions {
  * A process that wakes up after its run gets no real timers or sockets, and waits forever. The same
  * applies to its listeners on an `AbortSignal` or a Node `EventEmitter` that the test triggers.
  *
- * Some packages have restrictions:
+ * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
+ * `pino.destination(file)`, but not to a transport.
  *
- * - Sentry: Set `registerEsmLoaderHooks: false`.
- * - pino: Do not configure a `transport`. Write to stdout, stderr, an in-memory stream or
- *   `pino.destination(file)`.
+ * These packages have restrictions, and docs/testing.md#restrictions-on-simulated-code lists more:
+ *
  * - undici: Import it before the run, and use its default dispatcher. The global `fetch` ignores a
  *   custom one.
  * - msw: On Node 24 and later, do not pass through a request whose body contains a `Blob`.
  * - `@fastify/autoload`, and other packages that import your files: Use Node 22.15 or later. On
  *   older versions, all processes share those files.
- * - nock does not work, because it saves timers. Use msw or a mock server.
- * - Next.js and AdonisJS do not work, because all processes would share one application. Call your
- *   own functions in `node.run` instead.
- * - Drivers with native networking bypass the simulated network. Use a JavaScript driver, or mock
- *   the client as shown in docs/testing.md#http-and-mocks.
  */
 export interface SimProcess {
   /** The id of the node. */
