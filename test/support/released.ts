@@ -3,6 +3,7 @@
  * history in a temporary directory, with the dependencies in its own lock file.
  */
 
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,22 +14,6 @@ import { projectRoot } from './project-root.ts';
 
 export interface Release {
   readonly commit: string;
-  /** Whether its peers answer observers. */
-  readonly canReport: boolean;
-  /** Whether it has `discover`, and records of jobs. */
-  readonly canDiscover: boolean;
-  /** Whether its peers take over an exited process's locks in single-host mode (rule 13.16). */
-  readonly canTakeOver: boolean;
-  /** Whether its `discover` takes `kubernetes:`. */
-  readonly canAskKubernetes: boolean;
-  /** Whether every survivor carries its locks into a new mesh in single-host mode (rule 13.17). */
-  readonly canCarryLocks: boolean;
-  /** Whether its holders renew the votes of exited voters (rule 13.21). */
-  readonly canRenewExited: boolean;
-  /** Whether it saves job runs to disk in single-host mode (rule 15.20). */
-  readonly canSaveRuns: boolean;
-  /** Whether its peers on macOS write and read `NAME.held`, which proves an exit. */
-  readonly hasHeldFile: boolean;
   /** The directory of ids.ts, input.ts and output.ts. */
   readonly model: string;
   /** The directory of events.ts. */
@@ -43,122 +28,59 @@ export interface BuiltRelease extends Release {
   readonly entry: string;
 }
 
+const usual = { model: 'src/protocol/model', api: 'src/peer/api', skipped: [] };
+
+/** Oldest first. The first three all have the version 0.1.0, so a commit identifies a release. */
 export const releases: readonly Release[] = [
   {
-    commit: '7da2199',
-    canReport: false,
-    canDiscover: false,
-    canTakeOver: false,
-    canAskKubernetes: false,
-    canCarryLocks: false,
-    canRenewExited: false,
-    canSaveRuns: false,
-    hasHeldFile: false,
+    commit: '7da2199', // 0.1.0
     model: 'src/protocol',
     api: 'src/peer',
     // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
     // expects `election.run()` to reject when the program closes its peer: it resolves now.
     skipped: ['simulate finds', 'leader is seen'],
   },
-  {
-    commit: '40e1636',
-    canReport: true,
-    canDiscover: false,
-    canTakeOver: false,
-    canAskKubernetes: false,
-    canCarryLocks: false,
-    canRenewExited: false,
-    canSaveRuns: false,
-    hasHeldFile: false,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
-  {
-    commit: '4c293409',
-    canReport: true,
-    canDiscover: true,
-    canTakeOver: false,
-    canAskKubernetes: false,
-    canCarryLocks: false,
-    canRenewExited: false,
-    canSaveRuns: false,
-    hasHeldFile: false,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
-  {
-    commit: 'd64ef6bf',
-    canReport: true,
-    canDiscover: true,
-    canTakeOver: true,
-    canAskKubernetes: true,
-    canCarryLocks: false,
-    canRenewExited: false,
-    canSaveRuns: false,
-    hasHeldFile: false,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
-  {
-    commit: 'ff235ef4',
-    canReport: true,
-    canDiscover: true,
-    canTakeOver: true,
-    canAskKubernetes: true,
-    canCarryLocks: true,
-    canRenewExited: false,
-    canSaveRuns: false,
-    hasHeldFile: true,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
-  {
-    commit: '29054ce6',
-    canReport: true,
-    canDiscover: true,
-    canTakeOver: true,
-    canAskKubernetes: true,
-    canCarryLocks: true,
-    canRenewExited: true,
-    canSaveRuns: true,
-    hasHeldFile: true,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
-  {
-    commit: 'b91cc7a3',
-    canReport: true,
-    canDiscover: true,
-    canTakeOver: true,
-    canAskKubernetes: true,
-    canCarryLocks: true,
-    canRenewExited: true,
-    canSaveRuns: true,
-    hasHeldFile: true,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
-  {
-    commit: '84790533',
-    canReport: true,
-    canDiscover: true,
-    canTakeOver: true,
-    canAskKubernetes: true,
-    canCarryLocks: true,
-    canRenewExited: true,
-    canSaveRuns: true,
-    hasHeldFile: true,
-    model: 'src/protocol/model',
-    api: 'src/peer/api',
-    skipped: [],
-  },
+  { commit: '40e1636', ...usual }, // 0.1.0
+  { commit: '4c293409', ...usual }, // 0.1.0
+  { commit: 'd64ef6bf', ...usual }, // 0.2.0
+  { commit: 'ff235ef4', ...usual }, // 0.3.0
+  { commit: '29054ce6', ...usual }, // 0.4.0
+  { commit: 'b91cc7a3', ...usual }, // 0.5.0
+  { commit: '84790533', ...usual }, // 0.6.0
 ];
+
+/** The first release with each feature. All later releases have it too. */
+const firstReleaseWith = {
+  /** Peers answer observers. */
+  reports: '40e1636',
+  /** The `discover` option, and records of jobs. */
+  discover: '4c293409',
+  /** Peers take over an exited process's locks in single-host mode (rule 13.16). */
+  takeovers: 'd64ef6bf',
+  /** `discover` accepts `kubernetes:`. */
+  kubernetes: 'd64ef6bf',
+  /** Every survivor carries its locks into a new mesh in single-host mode (rule 13.17). */
+  carriedLocks: 'ff235ef4',
+  /** Peers on macOS write and read `NAME.held`, which proves an exit. */
+  heldFile: 'ff235ef4',
+  /** Holders renew the votes of exited voters (rule 13.21). */
+  exitedVoterRenewal: '29054ce6',
+  /** Job runs are saved to disk in single-host mode (rule 15.20). */
+  savedRuns: '29054ce6',
+} as const;
+
+export function supports(
+  release: Pick<Release, 'commit'>,
+  feature: keyof typeof firstReleaseWith,
+): boolean {
+  return positionOf(release.commit) >= positionOf(firstReleaseWith[feature]);
+}
+
+function positionOf(commit: string): number {
+  const position = releases.findIndex((release) => release.commit === commit);
+  assert(position >= 0, `${commit} is not a release`);
+  return position;
+}
 
 /** How much of the output of a failed program is shown. */
 const linesMax = 40;

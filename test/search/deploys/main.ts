@@ -7,7 +7,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { projectRoot } from '../../support/project-root.ts';
-import { releases } from '../../support/released.ts';
+import { releases, supports } from '../../support/released.ts';
 import { readFlags, refuse, select } from '../../support/run-cases.ts';
 import { type LastingFault, lastingFaults } from './lasting-faults.ts';
 import type { FaultOutcome } from './lasting-run.ts';
@@ -19,7 +19,7 @@ import { describeSummary, regressionsOf, type Summary } from './summary.ts';
 type Row = Setup | LastingFault;
 
 /** The simulators before 0.4.0 have a different layout. */
-const comparable = releases.filter(({ canSaveRuns }) => canSaveRuns);
+const comparable = releases.filter((release) => supports(release, 'savedRuns'));
 const commits = comparable.map(({ commit }) => commit);
 
 const flags = readFlags('[--seeds N] [--release COMMIT]', {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { type Release, releases } from '../../support/released.ts';
+import { type Release, releases, supports } from '../../support/released.ts';
 import { isNode, printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { busyService } from './busy/service.ts';
 import type { Case } from './case.ts';
@@ -121,7 +121,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
 function releaseOf(commit: string | undefined, suite: string): Release | undefined {
   if (commit === undefined) return undefined;
   assert(suite === 'busy', `The suite ${suite} runs only the current code. Remove --release`);
-  const usable = releases.filter(({ canSaveRuns }) => canSaveRuns);
+  const usable = releases.filter((release) => supports(release, 'savedRuns'));
   const release = usable.find((it) => it.commit === commit);
   const commits = usable.map((it) => it.commit).join(', ');
   assert(release, `--release must be one of ${commits}, received "${commit}"`);

@@ -15,7 +15,7 @@ import {
   Rivals,
   recovered,
 } from '../../support/machine/rivals.ts';
-import type { BuiltRelease } from '../../support/released.ts';
+import { type BuiltRelease, supports } from '../../support/released.ts';
 import { until } from '../../support/until.ts';
 
 interface Founding {
@@ -43,8 +43,9 @@ const foundingsWithCarry: readonly Founding[] = foundings
   .filter(({ killsFounder }) => !killsFounder)
   .map(({ peers }) => ({ peers, keepsLocks: true }));
 
-export async function requireFoundings({ canCarryLocks, entry }: BuiltRelease): Promise<void> {
-  for (const founding of canCarryLocks ? foundingsWithCarry : foundings) {
+export async function requireFoundings(release: BuiltRelease): Promise<void> {
+  const { entry } = release;
+  for (const founding of supports(release, 'carriedLocks') ? foundingsWithCarry : foundings) {
     await using machine = new Machine();
     await Rivals.run(machine, leaseOf(founding), (rivals) => play(rivals, founding, entry));
   }

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { type Outcome, type Role, stallBootstrap } from '../../support/machine/exited-voters.ts';
 import { Machine } from '../../support/machine/machine.ts';
-import type { BuiltRelease } from '../../support/released.ts';
+import { type BuiltRelease, supports } from '../../support/released.ts';
 
 export async function requireStalledBootstraps(release: BuiltRelease): Promise<void> {
   const outcomes: readonly (readonly [Role, Outcome])[] = [
-    ['killed', release.canTakeOver ? 'kept' : 'lost during the pause'],
-    ['paused', release.canCarryLocks ? 'kept' : 'lost during the bootstrap'],
-    ['holder', release.canRenewExited ? 'kept' : 'lost during the pause'],
+    ['killed', supports(release, 'takeovers') ? 'kept' : 'lost during the pause'],
+    ['paused', supports(release, 'carriedLocks') ? 'kept' : 'lost during the bootstrap'],
+    ['holder', supports(release, 'exitedVoterRenewal') ? 'kept' : 'lost during the pause'],
   ];
   for (const [role, expected] of outcomes) {
     await using machine = new Machine();

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type Holder, Machine, settled } from '../../support/machine/machine.ts';
-import type { BuiltRelease } from '../../support/released.ts';
+import { type BuiltRelease, supports } from '../../support/released.ts';
 
 type Version = 'old' | 'new';
 
@@ -38,13 +38,13 @@ const killsOnMacOs: readonly Kill[] = [
 ];
 
 export async function requireKills(release: BuiltRelease): Promise<void> {
-  const { canTakeOver, entry, hasHeldFile } = release;
+  const { entry } = release;
   for (const kill of kills) {
     const { peers, killed } = kill;
-    await play(canTakeOver ? { peers, killed, waits: 'a moment' } : kill, entry);
+    await play(supports(release, 'takeovers') ? { peers, killed, waits: 'a moment' } : kill, entry);
   }
   for (const kill of killsOnMacOs) {
-    const waits = hasHeldFile ? 'a moment' : kill.waits;
+    const waits = supports(release, 'heldFile') ? 'a moment' : kill.waits;
     await play({ ...kill, waits, system: 'macOS' }, entry);
   }
 }

@@ -8,12 +8,12 @@ import * as today from '../../../src/peer/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import { mockApi, pod, pods } from '../../support/mock-kubernetes.ts';
 import { secret, untilSettled } from '../../support/real-peers.ts';
-import { build, releases } from '../../support/released.ts';
+import { build, releases, supports } from '../../support/released.ts';
 import { warningsOf } from '../../support/waiting.ts';
 
 const hosts = ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
 
-test.each(releases.filter(({ canAskKubernetes }) => canAskKubernetes))(
+test.each(releases.filter((release) => supports(release, 'kubernetes')))(
   'pods that run $commit and the current code remain one mesh, and keep their locks',
   { timeout: 240_000 },
   async (release) => {
@@ -49,7 +49,7 @@ test.each(releases.filter(({ canAskKubernetes }) => canAskKubernetes))(
   },
 );
 
-test.each(releases.filter(({ canAskKubernetes }) => canAskKubernetes))(
+test.each(releases.filter((release) => supports(release, 'kubernetes')))(
   'an unlisted voter hands off its vote to pods that run $commit, and votes again once listed',
   { timeout: 240_000 },
   async (release) => {
@@ -90,7 +90,7 @@ test.each(releases.filter(({ canAskKubernetes }) => canAskKubernetes))(
   },
 );
 
-test.each(releases.filter(({ canDiscover }) => canDiscover))(
+test.each(releases.filter((release) => supports(release, 'discover')))(
   'voters that run $commit give a peer that was never listed a vote only as a last resort',
   { timeout: 240_000 },
   async (release) => {

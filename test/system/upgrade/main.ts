@@ -13,7 +13,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { type BuiltRelease, build, type Release, releases } from '../../support/released.ts';
+import {
+  type BuiltRelease,
+  build,
+  type Release,
+  releases,
+  supports,
+} from '../../support/released.ts';
 import { asRoot, type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 import { times } from '../processes/discovery/fleet.ts';
 import { requireProgressBeside } from '../processes/discovery/lasting-faults.ts';
@@ -34,7 +40,7 @@ import { requireRoundTrip, ways } from './round-trip.ts';
 import { requireSavedRuns, requireSharedRuns } from './saved-runs.ts';
 import { requireSemaphore } from './semaphore.ts';
 
-type Version = Pick<BuiltRelease, 'canReport' | 'commit' | 'entry'>;
+type Version = Pick<BuiltRelease, 'commit' | 'entry'>;
 
 /** How long all work together between two restarts. */
 const workMs = 1_000;
@@ -47,7 +53,6 @@ const plan = {
 };
 const today: Version = {
   commit: 'today',
-  canReport: true,
   entry: fileURLToPath(new URL('../../../src/peer/index.js', import.meta.url)),
 };
 
@@ -55,7 +60,7 @@ const flags = readFlags(
   '[--rollouts]\n--rollouts runs only the changes of options, in all variants.',
   { rollouts: { type: 'boolean' } },
 );
-const early = releases.filter(({ canDiscover }) => !canDiscover);
+const early = releases.filter((release) => !supports(release, 'discover'));
 const builds = new Map<Release, Promise<BuiltRelease>>();
 const cases: Cases = {};
 if (!flags.rollouts) for (const release of releases) addCases(release);
@@ -68,7 +73,7 @@ function addCases(release: Release): void {
   const add = (name: string, check: (old: BuiltRelease) => Promise<unknown>): void => {
     cases[`${release.commit}: ${name}`] = async () => void (await check(await built(release)));
   };
-  if (release.canDiscover) {
+  if (supports(release, 'discover')) {
     for (const [title, way] of Object.entries(ways)) {
       add(`a round trip with ${title}`, async (old) => requireRoundTrip(old, await way()));
     }
@@ -94,7 +99,8 @@ function addCases(release: Release): void {
     }
     // The last release that saves no runs.
     if (release.commit === 'ff235ef4') add('saved runs work alongside its peers', requireSavedRuns);
-    if (release.canSaveRuns) add('saved runs are read by either version', requireSharedRuns);
+    if (supports(release, 'savedRuns'))
+      add('saved runs are read by either version', requireSharedRuns);
     // The last release that writes no shutdown notes.
     if (release.commit === '84790533' && process.platform === 'linux') {
       add('missed runs never start twice around a rollback', requireMissedRuns);
@@ -115,7 +121,7 @@ function addCases(release: Release): void {
   add('jobs run through an upgrade', async (old) => {
     console.log(await requireJobs(startOf(old).lockmesh, startOf(today).lockmesh));
   });
-  if (!release.canReport) add('doctor says it cannot report', ({ entry }) => requireDoctor(entry));
+  if (!canReport(release)) add('doctor says it cannot report', ({ entry }) => requireDoctor(entry));
   add('its programs work with the current code', requirePrograms);
 }
 
@@ -123,6 +129,10 @@ function built(release: Release): Promise<BuiltRelease> {
   const building = builds.get(release) ?? build(release);
   builds.set(release, building);
   return building;
+}
+
+function canReport(version: Pick<Version, 'commit'>): boolean {
+  return version === today || supports(version, 'reports');
 }
 
 function startOf({ entry }: Version): { lockmesh: string } {
@@ -138,7 +148,7 @@ async function upgrade(mesh: Mesh, release: Version, others: readonly Version[])
     await mesh.converge();
     await mesh.tell(name, 'work', callers, newKinds);
     running.set(name, version);
-    await requireReports(mesh, (id) => (running.get(id) ?? release).canReport);
+    await requireReports(mesh, (id) => canReport(running.get(id) ?? release));
     await sleep(workMs);
   };
   await mesh.tellAll('work', callers, newKinds);
