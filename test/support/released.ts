@@ -108,7 +108,7 @@ export async function run(
 }
 
 /** @returns a new directory, which is removed when this process exits */
-export function temporaryFolder(): string {
+export function folderUntilExit(): string {
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-released-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   return folder;
@@ -117,7 +117,7 @@ export function temporaryFolder(): string {
 /** @returns a new directory with the files of the release */
 export async function unpack({ commit }: Release): Promise<string> {
   await requireHistory(projectRoot(), commit);
-  const folder = temporaryFolder();
+  const folder = folderUntilExit();
   const archive = join(folder, 'released.tar');
   await run('git', ['archive', '--output', archive, commit], projectRoot());
   await run('tar', ['-xf', archive], folder);

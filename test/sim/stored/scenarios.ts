@@ -9,7 +9,7 @@ import type * as Lockmesh from '../../../src/peer/index.ts';
 import type * as Simulator from '../../../src/sim/index.ts';
 import { JobService } from '../../support/machine/job-service.ts';
 import { Machine, settled } from '../../support/machine/machine.ts';
-import { temporaryFolder } from '../../support/released.ts';
+import { folderUntilExit } from '../../support/released.ts';
 import { until } from '../../support/until.ts';
 import { storedDue, storedJob } from './stored-job.ts';
 
@@ -18,7 +18,7 @@ export async function recordFixedVoters(
   { createPeer }: typeof Lockmesh,
   sim: typeof Simulator,
 ): Promise<{ history: string; state: Buffer; trace: string }> {
-  const directory = temporaryFolder();
+  const directory = folderUntilExit();
   const read = (id: string): string => readFileSync(join(directory, id), 'utf8');
   const ports = await freePorts(3);
   const voters = Object.fromEntries(
@@ -107,7 +107,7 @@ async function retryJob(peer: Lockmesh.Peer): Promise<void> {
 export async function recordSingleHost(
   build: string,
 ): Promise<{ holders: string[]; trace: string }> {
-  const directory = temporaryFolder();
+  const directory = folderUntilExit();
   const read = (role: string): string => readFileSync(join(directory, role), 'utf8');
   await using machine = new Machine(build);
   const start = async (role: string) => {
@@ -146,7 +146,7 @@ export async function recordSingleHost(
  * @returns the directory of saved runs
  */
 export function recordSavedRuns(build: string, work: 'complete' | 'fail'): Promise<string> {
-  const directory = temporaryFolder();
+  const directory = folderUntilExit();
   return JobService.run(directory, async (service) => {
     service.job = storedJob;
     service.due = storedDue - 86_400_000;

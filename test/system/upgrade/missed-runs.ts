@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Job } from '../../support/machine/job-program.ts';
 import { JobService } from '../../support/machine/job-service.ts';
-import { type BuiltRelease, temporaryFolder } from '../../support/released.ts';
+import { type BuiltRelease, folderUntilExit } from '../../support/released.ts';
 import { until } from '../../support/until.ts';
 
 const defaultJob: Job = { when: '0 3 * * *', options: {} };
@@ -20,7 +20,7 @@ const lateMs = 60_000;
 
 export function requireMissedRuns({ entry }: BuiltRelease): Promise<void> {
   const released = pathToFileURL(entry).href;
-  const directory = temporaryFolder();
+  const directory = folderUntilExit();
   return JobService.run(directory, async (service) => {
     // Any `catchUp` makes 0.6.0 check the saved run at startup, and warn if it is unreadable.
     const requireReadable = async (what: string, catchUp: number): Promise<void> => {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { freePorts } from '../../../examples/service/free-ports.ts';
-import { type BuiltRelease, temporaryFolder } from '../../support/released.ts';
+import { type BuiltRelease, folderUntilExit } from '../../support/released.ts';
 import { Mesh, type Plan, type Start } from '../processes/mesh.ts';
 import { requireSingleFires } from '../processes/scenarios.ts';
 
@@ -38,11 +38,11 @@ export const ways: Readonly<
     start: (_, lockmesh) => ({ lockmesh }),
   }),
   'a directory': async () => {
-    const options = { ...unset, discover: join(temporaryFolder(), 'locks'), secret: undefined };
+    const options = { ...unset, discover: join(folderUntilExit(), 'locks'), secret: undefined };
     return { plan: allMembers, start: (_, lockmesh) => ({ lockmesh, options }) };
   },
   'a function': async () => {
-    const list = join(temporaryFolder(), 'list.json');
+    const list = join(folderUntilExit(), 'list.json');
     const ports = await freePorts(names.length);
     writeFileSync(list, JSON.stringify(ports.map((port) => `127.0.0.1:${port}`)));
     return {

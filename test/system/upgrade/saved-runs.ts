@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
 import { JobService } from '../../support/machine/job-service.ts';
-import { type BuiltRelease, temporaryFolder } from '../../support/released.ts';
+import { type BuiltRelease, folderUntilExit } from '../../support/released.ts';
 
 export function requireSavedRuns({ entry }: BuiltRelease): Promise<void> {
   const released = pathToFileURL(entry).href;
-  return JobService.run(temporaryFolder(), async (service) => {
+  return JobService.run(folderUntilExit(), async (service) => {
     const requireOneRun = async (after: string): Promise<void> => {
       await service.settle();
       assert.equal(service.events('started').length, 1, `The run was repeated after ${after}`);
@@ -37,7 +37,7 @@ export function requireSharedRuns({ entry }: BuiltRelease): Promise<void> {
     { name: 'upgrade', writer: released, reader: 'lockmesh' },
     { name: 'rollback', writer: 'lockmesh', reader: released },
   ];
-  return JobService.run(temporaryFolder(), async (service) => {
+  return JobService.run(folderUntilExit(), async (service) => {
     for (const { name, reader, writer } of changes) {
       service.nextNight();
       await service.start(2, writer);
