@@ -1,4 +1,4 @@
-/** A real PostgreSQL or MariaDB server for one check. It uses a temporary directory and no port. */
+/** A real PostgreSQL or MariaDB server for one check, with its files in a temporary directory. */
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,6 +6,7 @@ import { chownSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { nobody, startPostgres } from '../../support/postgres.ts';
 import { until } from '../../support/until.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
 import type { Recipes } from './recipes.ts';
@@ -25,20 +26,17 @@ export interface Database {
 export interface Engine {
   /** The package that the directory of the check must have. */
   readonly client: string;
-  /** Ends the server at once, with its children. */
-  readonly signal: NodeJS.Signals;
-  create(home: string): [string, string[]];
-  serve(home: string): [string, string[]];
-  access(home: string): object;
+  /** Runs a new server until `use` finishes. `use` gets the options for the client. */
+  withServer(use: (access: object) => Promise<void>): Promise<void>;
   connect(require: NodeJS.Require, access: object): Promise<Query>;
 }
 
 export const postgres: Engine = {
   client: 'pg@8.23.1',
-  signal: 'SIGQUIT',
-  create: (home) => ['initdb', ['--auth=trust', '--username=postgres', '--no-sync', home]],
-  serve: (home) => ['postgres', ['-D', home, '-k', home, '--listen_addresses=', '--fsync=off']],
-  access: (home) => ({ host: home, user: 'postgres' }),
+  async withServer(use) {
+    const { stop, url } = await startPostgres();
+    await withCleanUp(stop, () => use({ connectionString: url }));
+  },
   async connect(require, access) {
     const client = new (require('pg').Client)(access).on('error', () => {});
     await client.connect();
@@ -49,17 +47,9 @@ export const postgres: Engine = {
   },
 };
 
-const inHome = (home: string): string[] => ['--no-defaults', `--datadir=${home}`];
-
 export const mariaDb: Engine = {
   client: 'mysql2@3.27.0',
-  signal: 'SIGKILL',
-  create: (home) => [
-    'mariadb-install-db',
-    [...inHome(home), '--force', '--auth-root-authentication-method=normal'],
-  ],
-  serve: (home) => ['mariadbd', [...inHome(home), '--skip-networking', `--socket=${home}/socket`]],
-  access: (home) => ({ socketPath: `${home}/socket`, user: 'root', database: 'test' }),
+  withServer: withMariaDbServer,
   async connect(require, access) {
     const client = await require('mysql2/promise').createConnection(access);
     client.on('error', () => {});
@@ -70,29 +60,35 @@ export const mariaDb: Engine = {
   },
 };
 
-/** Neither server runs as root. */
-const nobody = 65_534;
-
-export async function withDatabase(
-  recipes: Recipes,
-  engine: Engine,
-  check: (database: Database) => Promise<void>,
-): Promise<void> {
+/** The server listens only on a socket file, and does not run as root. */
+async function withMariaDbServer(use: (access: object) => Promise<void>): Promise<void> {
   const home = mkdtempSync(join(tmpdir(), 'lockmesh-database-'));
   const remove = () => rmSync(home, { recursive: true, force: true, maxRetries: 3 });
   await withCleanUp(remove, async () => {
     const isRoot = process.getuid?.() === 0;
     if (isRoot) chownSync(home, nobody, nobody);
     const options = isRoot ? { cwd: home, uid: nobody, gid: nobody } : { cwd: home };
-    execFileSync(...engine.create(home), { ...options, stdio: 'pipe' });
-    const server = spawn(...engine.serve(home), { ...options, stdio: 'ignore' });
-    const ended = once(server, 'exit');
-    const access = engine.access(home);
+    const inHome = ['--no-defaults', `--datadir=${home}`];
+    const installFlags = [...inHome, '--force', '--auth-root-authentication-method=normal'];
+    execFileSync('mariadb-install-db', installFlags, { ...options, stdio: 'pipe' });
+    const socketPath = `${home}/socket`;
+    const serverFlags = [...inHome, '--skip-networking', `--socket=${socketPath}`];
+    const server = spawn('mariadbd', serverFlags, { ...options, stdio: 'ignore' });
+    const exited = once(server, 'exit');
+    const kill = () => server.kill('SIGKILL');
+    const access = { socketPath, user: 'root', database: 'test' };
+    await withCleanUp(kill, () => use(access)).finally(() => exited);
+  });
+}
+
+export function withDatabase(
+  recipes: Recipes,
+  engine: Engine,
+  check: (database: Database) => Promise<void>,
+): Promise<void> {
+  return engine.withServer(async (access) => {
     const connect = () => engine.connect(createRequire(`${recipes.folder}/`), access);
-    const end = () => server.kill(engine.signal);
-    await withCleanUp(end, async () => {
-      await until('the database answers', () => connect().then(Boolean, () => false));
-      await check({ access, connect });
-    }).finally(() => ended);
+    await until('the database answers', () => connect().then(Boolean, () => false));
+    await check({ access, connect });
   });
 }

@@ -3,7 +3,7 @@
  *
  * The cases install npm packages from the registry. They need these programs in PATH: chromium,
  * nginx, prometheus, promtool, systemd-analyze, docker-compose (2 or newer), dnsmasq, initdb,
- * postgres, mariadb-install-db and mariadbd. `SCREENSHOTS=DIRECTORY` saves dashboard screenshots.
+ * pg_ctl, mariadb-install-db and mariadbd. `SCREENSHOTS=DIRECTORY` saves dashboard screenshots.
  */
 
 import { asRoot, readFlags, runCases } from '../../support/run-cases.ts';
