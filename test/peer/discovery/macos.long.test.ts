@@ -35,7 +35,7 @@ describe.runIf(process.platform === 'linux')('on macOS', () => {
       const [voter, member] = [await machine.start(macOS), await machine.start(macOS)];
       const token = await voter.ask('hold', 'x');
       const { file, foundedAt } = await voter.ask('state');
-      voter.tell('pause', how);
+      voter.post('pause', how);
       await until('the voter is silent', async () => {
         const state = await member.ask('state');
         expect(state.foundedAt ?? foundedAt).toBe(foundedAt);

@@ -44,7 +44,7 @@ describe.runIf(process.platform === 'linux')('in single-host mode', () => {
     await voter.end('kill');
 
     const next = await machine.start();
-    next.tell('lead', 'boss');
+    next.post('lead', 'boss');
     await until(
       'the new peer sees the leader',
       async () => (await next.ask('state')).leader === id,

@@ -33,7 +33,7 @@ export async function stallBootstrap(
   const token = await holder.ask('hold', 'x');
   const isHeld = async (): Promise<boolean> => (await holder.ask('state')).tokens.x === token;
 
-  paused.tell('pause');
+  paused.post('pause');
   await until('the voter is paused', async () => (await holder.ask('state')).voters.length === 2);
   // This grant needs both running voters, so their votes for x have arrived too.
   await holder.ask('hold', 'y');

@@ -6,8 +6,8 @@ import { promises, readSync, unlinkSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parentPort } from 'node:worker_threads';
 import type * as Lockmesh from '../../../src/peer/index.ts';
+import { serveOrders } from '../parent.ts';
 import { imitate } from './as-macos.ts';
 
 export interface HolderState {
@@ -136,18 +136,4 @@ const calls: HolderCalls = {
   },
 };
 
-function send(message: object): void {
-  if (parentPort === null) process.send?.(message);
-  else parentPort.postMessage(message);
-}
-
-process.on('disconnect', () => process.exit());
-(parentPort ?? process).on(
-  'message',
-  ([id, name, argument]: [number, keyof HolderCalls, never]) => {
-    Promise.resolve(calls[name](argument)).then(
-      (result) => send({ id, result }),
-      (error) => send({ id, error: String(error) }),
-    );
-  },
-);
+serveOrders((order, args) => Reflect.apply(Reflect.get(calls, order), calls, args));

@@ -2,13 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork, spawn } from 'node:child_process';
-import { on, once } from 'node:events';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import { Channel } from '../child.ts';
 import { projectRoot } from '../project-root.ts';
 import { until } from '../until.ts';
 import type { MacOs } from './as-macos.ts';
@@ -27,13 +28,13 @@ const lease = 600_000;
 const patienceMs = 30_000;
 const program = join(projectRoot(), 'dist/test/support/machine/holder-program.js');
 
-export class Holder {
+export class Holder extends Channel<HolderCalls> {
   readonly #ended: Promise<unknown>;
   readonly #host: ChildProcess | Worker;
-  #lastId = 0;
   #printed = '';
 
   constructor(host: ChildProcess | Worker) {
+    super(host);
     this.#host = host;
     this.#ended = once(host, 'exit');
     host.stderr?.on('data', (text) => {
@@ -41,27 +42,15 @@ export class Holder {
     });
   }
 
-  /** Does not wait for an answer. */
-  tell<Name extends keyof HolderCalls>(name: Name, ...args: Parameters<HolderCalls[Name]>): void {
-    const message = [++this.#lastId, name, ...args];
-    if (this.#host instanceof Worker) this.#host.postMessage(message);
-    else this.#host.send(message, () => {});
-  }
-
   async ask<Name extends keyof HolderCalls>(
     name: Name,
     ...args: Parameters<HolderCalls[Name]>
   ): Promise<Awaited<ReturnType<HolderCalls[Name]>>> {
-    this.tell(name, ...args);
-    const [asked, signal] = [this.#lastId, AbortSignal.timeout(patienceMs)];
     try {
-      for await (const [{ id, result, error }] of on(this.#host, 'message', { signal })) {
-        if (id === asked) return error === undefined ? result : assert.fail(error);
-      }
-    } catch (error) {
-      if (!signal.aborted) throw error;
+      return await this.request<never>(name, args, patienceMs);
+    } catch (cause) {
+      throw new Error(`${name}(${args}) failed. ${cause}. ${this.#printed}`, { cause });
     }
-    throw new Error(`${name}(${args}) got no answer. ${this.#printed}`);
   }
 
   /** Ends a pause. On Windows, the process waits for a byte. */
@@ -72,7 +61,7 @@ export class Holder {
   }
 
   async end(how: 'kill' | 'exit' | 'crash' | 'exitInRead' | 'crashInRead'): Promise<void> {
-    if (how !== 'kill') this.tell(how);
+    if (how !== 'kill') this.post(how);
     else if (this.#host instanceof Worker) await this.#host.terminate();
     else this.#host.kill('SIGKILL');
     await this.#ended;

@@ -64,7 +64,7 @@ function paused(how: Parameters<HolderCalls['pause']>[0], expected: string): Cas
     const holder = await machine.start();
     await holder.ask('hold', 'x');
     const { file } = await holder.ask('state');
-    holder.tell('pause', how);
+    holder.post('pause', how);
     if (process.platform === 'win32') return; // its file is no socket
     await until(`a dial gives ${expected}`, async () => (await dial(file)) === expected);
   };

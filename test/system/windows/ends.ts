@@ -107,8 +107,8 @@ async function blockVoter(machine: Machine, how?: 'without its pipe'): Promise<v
     assert.deepEqual(state.tokens, {}, secondMesh);
     return state.silent.includes(basename(file));
   };
-  member.tell('hold', 'x');
-  voter.tell('pause', how);
+  member.post('hold', 'x');
+  voter.post('pause', how);
   await until('the voter is unresponsive', isSilent);
   // A blocked process accepts only four dials.
   for (let left = 4; left > 0; left--) connect(pipeOf(file)).on('error', () => {});

@@ -53,7 +53,7 @@ export const programs: MachineCases = {
     assert.match(await cmd('npx lockmesh locks --discover ~/'), /invoice:42/);
     assert.match(await cmd('npx lockmesh jobs'), /nightly/);
     await assert.rejects(cmd('npx lockmesh run x -- node -v'), /On Windows, use WSL/);
-    holder.tell('pause');
+    holder.post('pause');
     // The command must not wait for its dials. Only a process that has waited gets this event.
     process.env.NODE_OPTIONS =
       "--import=data:text/javascript,process.once('beforeExit',()=>process.exit(9))";

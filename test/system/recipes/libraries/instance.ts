@@ -1,25 +1,16 @@
 /**
  * One instance of a service. It provides a global `peer` to the compiled snippets in its working
- * directory. A request for `/MODULE/NAME` calls that export, with the arguments in the request
- * body.
+ * directory. The order `MODULE/NAME` calls that export.
  */
 
-import { createServer } from 'node:http';
-import { json } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
 import { createPeer } from 'lockmesh';
+import { serveOrders } from '../../../support/parent.ts';
 
-const [, , port, options = ''] = process.argv;
-Object.assign(globalThis, { peer: await createPeer(JSON.parse(options)) });
+Object.assign(globalThis, { peer: await createPeer(JSON.parse(process.argv[2] ?? '')) });
 
-createServer(async (request, response) => {
-  const [, module, name = ''] = (request.url ?? '').split('/');
-  try {
-    const args = (await json(request)) as unknown[];
-    const exports = await import(pathToFileURL(`${module}.js`).href);
-    response.end(JSON.stringify({ value: await exports[name](...args) }));
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    response.end(JSON.stringify({ error: { code, message } }));
-  }
-}).listen(Number(port), '127.0.0.1');
+serveOrders(async (order, args) => {
+  const [module, name = ''] = order.split('/');
+  const exports = await import(pathToFileURL(`${module}.js`).href);
+  return exports[name](...args);
+});

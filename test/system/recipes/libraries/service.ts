@@ -1,11 +1,12 @@
 /** Three processes that share a `discover` directory, and run a page's snippets on request. */
 
 import assert from 'node:assert/strict';
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../../examples/service/free-ports.ts';
+import { Channel } from '../../../support/child.ts';
 import { projectRoot } from '../../../support/project-root.ts';
 import { until } from '../../../support/until.ts';
 import type { Recipes } from '../recipes.ts';
@@ -38,30 +39,23 @@ export function snippet(page: string, text: string): string {
   return /^```\w+\n(.*?)^```/ms.exec(rest)?.[1] ?? assert.fail(`${page}: no code after ${text}`);
 }
 
-export class Instance {
+export class Instance extends Channel<Record<never, never>> {
   readonly child: ChildProcess;
-  readonly #origin: string;
+  readonly #exited: Promise<unknown>;
 
-  constructor(child: ChildProcess, port: number) {
+  constructor(child: ChildProcess) {
+    super(child);
     this.child = child;
-    this.#origin = `http://127.0.0.1:${port}`;
+    this.#exited = once(child, 'exit');
   }
 
   /** Calls an export, such as `peer/close`. Rejects with the code and the message of its error. */
   call<T>(path: string, ...args: readonly unknown[]): Promise<T> {
-    const result = this.#post<T>(path, args);
+    const exit = this.#exited.then(() => Promise.reject(new Error('The instance exited')));
+    const result = Promise.race([this.request<T>(path, args, 60_000), exit]);
     // A failed check leaves calls behind. They must not end this process before its children.
     result.catch(() => {});
     return result;
-  }
-
-  async #post<T>(path: string, args: readonly unknown[]): Promise<T> {
-    const init = { method: 'POST', body: JSON.stringify(args), headers: { connection: 'close' } };
-    const signal = AbortSignal.timeout(60_000);
-    const response = await fetch(`${this.#origin}/${path}`, { ...init, signal });
-    const { error, value } = (await response.json()) as { error?: Error; value: T };
-    if (error) throw Object.assign(new Error(), error);
-    return value;
   }
 }
 
@@ -75,12 +69,20 @@ export async function withService(
   const program = fileURLToPath(new URL('./instance.js', import.meta.url));
   const discover = mkdtempSync(join(recipes.folder, 'locks-'));
   const options = JSON.stringify({ allowSteal: true, discover, lease: leaseMs, logger: false });
-  const start = (port = 0) => new Instance(recipes.start([program, `${port}`, options]), port);
-  const [a, b, c] = await freePorts(3);
-  const service = [start(a), start(b), start(c)] as const;
+  const start = () => {
+    return new Instance(
+      fork(program, [options], {
+        cwd: recipes.folder,
+        env: {},
+        execArgv: [],
+        stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      }),
+    );
+  };
+  const service = [start(), start(), start()] as const;
   try {
     for (const instance of service) {
-      const voters = () => instance.call('peer/voters').catch(() => 0);
+      const voters = () => instance.call('peer/voters');
       await until('three instances vote', async () => (await voters()) === 3);
     }
     await check(service);

@@ -72,7 +72,7 @@ export async function refreshTokens(recipes: Recipes, service: Service): Promise
 
   // The page admits this: a crash before the save loses the next refresh token.
   beforeAnswer = () => Promise.all([once(a.child, 'exit'), a.child.kill('SIGKILL')]);
-  await assert.rejects(tokenAfter('access 4', a), { message: 'fetch failed' });
+  await assert.rejects(tokenAfter('access 4', a), { message: 'The instance exited' });
   await assert.rejects(tokenAfter('access 4', b), { message: 'invalid_grant' });
   server.close();
 }
