@@ -3,9 +3,10 @@
  */
 
 import { join } from 'node:path';
+import { until } from '../../test/support/until.ts';
 import type { Children } from '../children.ts';
 import { clockMs } from '../clock.ts';
-import { freePorts, untilReady } from '../ports.ts';
+import { freePorts } from '../ports.ts';
 import type { Running } from '../running.ts';
 import { startProcess, type WorkerProcess } from '../worker-process.ts';
 
@@ -51,7 +52,7 @@ export async function formMesh(instances: readonly WorkerProcess[]): Promise<For
     voters = instances.filter((_, at) => places[at]?.votes);
     return places.every((place) => place.isSettled && place.voters === voterCount);
   };
-  await untilReady('A mesh with all its voters', hasSettled, settledWithinMs);
+  await until('the mesh has all its voters', hasSettled, settledWithinMs);
   const members = instances.filter((each) => !voters.includes(each));
   return { voters, members, readyMs: Math.max(...joinedMs) - startedMs };
 }

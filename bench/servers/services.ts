@@ -1,8 +1,9 @@
 /** Starts Redis on free ports of loopback, and waits until it serves. */
 
 import { createConnection } from 'node:net';
+import { until } from '../../test/support/until.ts';
 import type { Children } from '../children.ts';
-import { freePorts, untilReady } from '../ports.ts';
+import { freePorts } from '../ports.ts';
 import { programAt, startProgram } from './programs.ts';
 
 /** A server that runs. */
@@ -22,7 +23,7 @@ async function startOneRedis(children: Children, port: number): Promise<Service>
   const settings = { port, bind: '127.0.0.1', save: '', appendonly: 'no', daemonize: 'no' };
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, `${value}`]);
   const pid = startProgram(path, args, children);
-  await untilReady('Redis', () => answersPing(port));
+  await until('Redis answers', () => answersPing(port), 20_000);
   return { pid, port };
 }
 

@@ -2,7 +2,6 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { setImmediate } from 'node:timers/promises';
 import { freePorts } from '../../examples/service/free-ports.ts';
 import type { Connection, Listener } from '../../src/peer/runtime/transport.ts';
 import type { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
@@ -52,11 +51,6 @@ export async function failureOf(promise: Promise<unknown>): Promise<unknown> {
     () => undefined,
     (error: unknown) => error,
   );
-}
-
-/** Waits for the event loop, not for time. */
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await setImmediate();
 }
 
 /** A raw socket on which the WebSocket handshake is done. */

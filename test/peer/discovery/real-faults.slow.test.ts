@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../examples/service/free-ports.ts';
+import { eventually, soon } from '../../support/eventually.ts';
 import { answerLookUps } from '../sources/real-sources.ts';
 import {
   expectNoMesh,
@@ -12,7 +13,6 @@ import {
   lease,
   listOf,
   onPort,
-  soon,
   start,
 } from './started-peers.ts';
 
@@ -103,7 +103,7 @@ test('a peer whose port a different peer uses can lock, and later gets port and 
   const { token } = await old.peer.acquire('x');
   await old.peer.close();
   expect((await next.peer.acquire('x')).token).toBeGreaterThan(token);
-  await soon(() => expect(next.peer.url).toBe(`ws://127.0.0.1:${port}`));
+  await eventually(() => expect(next.peer.url).toBe(`ws://127.0.0.1:${port}`), soon);
   expect(foundedAt(next)).not.toBeNull();
 });
 

@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/service/free-ports.ts';
+import { eventually, soon } from '../../support/eventually.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { RealWorker } from './real-workers.ts';
-import { expectOneMesh, foundedAt, listOf, onPort, soon, start } from './started-peers.ts';
+import { expectOneMesh, foundedAt, listOf, onPort, start } from './started-peers.ts';
 
 /**
  * These tests wait for a lease during a bootstrap over TCP, for a third voter, and after a kill.
@@ -23,7 +24,7 @@ test('peers on ports that the system picks form a mesh with three voters', async
   const all = await Promise.all(times(4, () => start({ ...onPort(0, listOf(ports)), lease })));
   ports.push(...all.map(({ peer }) => Number(new URL(peer.url ?? '').port)));
   await expectOneMesh(all);
-  await soon(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
+  await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3), soon);
 });
 
 test('peers form a mesh over TLS, without a secret', async () => {
@@ -34,7 +35,7 @@ test('peers form a mesh over TLS, without a secret', async () => {
   const options = ports.map((port) => ({ ...onPort(port, listOf(ports)), ...own }));
   const all = await Promise.all(options.map(start));
   await expectOneMesh(all);
-  await soon(() => expect(all[0]?.peer.status().voters).toHaveLength(3));
+  await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3), soon);
 });
 
 test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', async (what) => {
@@ -61,7 +62,10 @@ test('in single-host mode, a peer with a wrong secret causes no split brain', as
   const running = await start({ discover, secret: 'the right secret' });
   const lock = await running.peer.acquire('x');
   const odd = await start({ discover, secret: 'the wrong secret' });
-  await soon(() => expect(odd.peer.status().discovery?.waiting?.message).toMatch(/secret/));
+  await eventually(
+    () => expect(odd.peer.status().discovery?.waiting?.message).toMatch(/secret/),
+    soon,
+  );
   await sleep(2_000);
   expect([lock.held, foundedAt(odd)]).toEqual([true, null]);
 });
@@ -107,7 +111,7 @@ test.each(['cluster', 'thread'] as const)('%s: a lock passes on after each kill'
     expect([isEarly, token > last]).toEqual([false, true]);
     [holder, last] = [worker, token];
   }
-  await soon(() => expect(readdirSync(discover)).toHaveLength(1));
+  await eventually(() => expect(readdirSync(discover)).toHaveLength(1), soon);
   await holder?.ask('close');
   expect(readdirSync(discover)).toEqual([]);
 });

@@ -1,10 +1,11 @@
 /** Peers with `discover` on real sockets, which close when their test ends. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
 import type { PeerWarning } from '../../../src/peer/api/events.ts';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import type { Peer } from '../../../src/peer/api/peer.ts';
+import { eventually, soon } from '../../support/eventually.ts';
 import { createTestPeer } from '../../support/real-peers.ts';
 import { warningsOf } from '../../support/waiting.ts';
 
@@ -31,33 +32,29 @@ export function listOf(ports: readonly number[]): () => string[] {
   return () => ports.map((port) => `127.0.0.1:${port}`);
 }
 
-/** Unlike `eventually`, polls frequently and times out within the default `discoveryDelay`. */
-export function soon<T>(check: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(check, { interval: 10, timeout: 30_000 });
-}
-
 export function foundedAt({ peer }: Started): number | null | undefined {
   return peer.status().discovery?.foundedAt;
 }
 
 /** Also shows that the peers exclude each other. */
 export async function expectOneMesh(all: readonly Started[]): Promise<void> {
-  await soon(() => {
+  await eventually(() => {
     expect(all.map(({ peer }) => peer.status().state)).toEqual(all.map(() => 'ready'));
-  });
+  }, soon);
   expect(new Set(all.map(foundedAt)).size).toBe(1);
   const [first, ...others] = all;
   await using lock = await first?.peer.acquire('one mesh');
-  // `soon` retries the call only if it rejects.
-  for (const { peer } of others) expect(await soon(() => peer.tryAcquire('one mesh'))).toBeNull();
+  // `eventually` retries the call only if it rejects.
+  for (const { peer } of others)
+    expect(await eventually(() => peer.tryAcquire('one mesh'), soon)).toBeNull();
   expect(lock?.held).toBe(true);
 }
 
 /** Waits for a warning, and then checks for longer than a bootstrap takes that no mesh forms. */
 export async function expectNoMesh(started: Started, type: string, words: string): Promise<void> {
   const warning = expect.objectContaining({ type, message: expect.stringContaining(words) });
-  await soon(() => expect(started.warnings).toContainEqual(warning));
+  await eventually(() => expect(started.warnings).toContainEqual(warning), soon);
   await sleep(3 * lease);
   expect(foundedAt(started)).toBeNull();
-  await soon(() => expect(started.peer.status().discovery?.waiting?.code).toBe(type));
+  await eventually(() => expect(started.peer.status().discovery?.waiting?.code).toBe(type), soon);
 }

@@ -12,7 +12,8 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { readCause } from '../../../src/peer/runtime/foreign-text.ts';
 import { causeOfDial } from '../../../src/peer/sockets/dial-cause.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
-import { Cleanups, loopback, portOf, until } from '../../support/sockets.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Cleanups, loopback, portOf } from '../../support/sockets.ts';
 import { Recorder } from '../../support/transport-suite.ts';
 
 const cleanups = new Cleanups();
@@ -24,7 +25,7 @@ async function dial(url: string): Promise<Recorder> {
   const connection = new WebSocketTransport({}).dial(url);
   connection.attach(events);
   cleanups.add(() => connection.destroy('Test over'));
-  await until(() => events.events.length > 0);
+  await eventually(() => expect(events.events.length).toBeGreaterThan(0));
   return events;
 }
 

@@ -18,7 +18,8 @@ import {
   WebSocketTransport,
 } from '../../../src/peer/sockets/websocket-transport.ts';
 import { createObserver } from '../../../src/tools/observer/index.ts';
-import { Cleanups, type Listening, loopback, portOf, until } from '../../support/sockets.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Cleanups, type Listening, loopback, portOf } from '../../support/sockets.ts';
 import { Recorder } from '../../support/transport-suite.ts';
 
 const cleanups = new Cleanups();
@@ -87,7 +88,7 @@ async function accept({ accepted, socket }: Place, head: Buffer = Buffer.alloc(0
   cleanups.add(() => socket.destroy());
   socket.on('error', () => {}).write(Buffer.concat([upgrade, head]));
   socket.resume();
-  await until(() => accepted.length > 0);
+  await eventually(() => expect(accepted.length).toBeGreaterThan(0));
   return accepted[0] ?? expect.unreachable();
 }
 
@@ -133,7 +134,7 @@ describe.each([
     place.socket.write(
       Buffer.concat([repeat(2, frame(0x82, handshakeBytesMax)), frame(0x82, 2 ** 20)]),
     );
-    await until(() => lengths.length === 3 || isClosed);
+    await eventually(() => expect(lengths.length === 3 || isClosed).toBe(true));
     expect(lengths).toEqual([handshakeBytesMax, handshakeBytesMax, 2 ** 20]);
   });
 });
@@ -185,7 +186,7 @@ test('a dialer disconnects from an address that responds with a large message', 
   const connection = new WebSocketTransport({}).dial(`ws://127.0.0.1:${portOf(server.address())}`);
   cleanups.add(() => connection.destroy('Test over'));
   connection.attach(events);
-  await until(() => events.events.length > 1);
+  await eventually(() => expect(events.events.length).toBeGreaterThan(1));
   expect(events).toMatchObject({ ...tooMuch, events: ['open', 'close'] });
 });
 

@@ -12,7 +12,8 @@ import { ConfigError } from '../../../src/peer/api/errors.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { isForServersOnly } from '../../../src/peer/sockets/secure-options.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
-import { Cleanups, failureOf, loopback, until, upgraded } from '../../support/sockets.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Cleanups, failureOf, loopback, upgraded } from '../../support/sockets.ts';
 import { Recorder } from '../../support/transport-suite.ts';
 
 const cleanups = new Cleanups();
@@ -50,7 +51,7 @@ describe('WebSocketTransport', () => {
     const { listener, accepted } = await listen();
     const socket = await upgraded(listener.url);
     socket.write(Buffer.from(bytes));
-    await until(() => accepted.length > 0);
+    await eventually(() => expect(accepted.length).toBeGreaterThan(0));
     await accepted[0]?.events.until('close');
     expect(accepted[0]?.events).toMatchObject({ events: ['close'], misused: true });
     socket.destroy();
@@ -61,7 +62,7 @@ describe('WebSocketTransport', () => {
     const socket = await upgraded(listener.url);
     socket.write(Buffer.from([0x02, 0x80, 0, 0, 0, 0]));
     for (let count = 0; count < 200; count++) socket.write(Buffer.from([0x00, 0x80, 0, 0, 0, 0]));
-    await until(() => accepted.length > 0);
+    await eventually(() => expect(accepted.length).toBeGreaterThan(0));
     await accepted[0]?.events.until('close');
     expect(accepted[0]?.events).toMatchObject({ misused: true });
     socket.destroy();
@@ -71,7 +72,7 @@ describe('WebSocketTransport', () => {
     const { listener, accepted } = await listen();
     const socket = await upgraded(listener.url);
     socket.write(Buffer.from([0x82, 0x8a, 0, 0, 0, 0, 1, 2]));
-    await until(() => accepted.length > 0);
+    await eventually(() => expect(accepted.length).toBeGreaterThan(0));
     socket.resetAndDestroy();
     await accepted[0]?.events.until('close');
     expect(accepted[0]?.events.misused).toBe(false);
@@ -164,7 +165,7 @@ describe('WebSocketTransport with TLS', () => {
     const connection = new WebSocketTransport({ tls }).dial(listener.url);
     connection.attach(events);
     await events.until('open');
-    await until(() => accepted.length > 0);
+    await eventually(() => expect(accepted.length).toBeGreaterThan(0));
     connection.send(new Uint8Array([1]));
     await accepted[0]?.events.until('message');
     connection.destroy('Test over');

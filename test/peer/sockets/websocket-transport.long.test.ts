@@ -8,15 +8,8 @@ import { createServer } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ConfigError } from '../../../src/peer/api/errors.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
-import {
-  Cleanups,
-  deadUrl,
-  failureOf,
-  loopback,
-  portOf,
-  until,
-  upgraded,
-} from '../../support/sockets.ts';
+import { eventually } from '../../support/eventually.ts';
+import { Cleanups, deadUrl, failureOf, loopback, portOf, upgraded } from '../../support/sockets.ts';
 import { describeTransport, Recorder } from '../../support/transport-suite.ts';
 
 describeTransport('WebSocketTransport', async () => ({
@@ -113,7 +106,7 @@ describe('WebSocketTransport', () => {
       new WebSocketTransport({ listen: loopback, limits }),
     );
     const socket = await upgraded(listener.url);
-    await until(() => accepted.length > 0);
+    await eventually(() => expect(accepted.length).toBeGreaterThan(0));
     accepted[0]?.connection.close('Enough');
     await accepted[0]?.events.until('close');
     socket.destroy();

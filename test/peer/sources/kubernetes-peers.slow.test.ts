@@ -12,9 +12,10 @@ import { inspect } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createObserver } from '../../../src/tools/observer/create-observer.ts';
 import { Running, run } from '../../support/command.ts';
+import { eventually, soon } from '../../support/eventually.ts';
 import { json, mockApi, pod, pods, type Reply } from '../../support/mock-kubernetes.ts';
 import { deadUrl, failureOf } from '../../support/sockets.ts';
-import { expectNoMesh, expectOneMesh, lease, soon, start } from '../discovery/started-peers.ts';
+import { expectNoMesh, expectOneMesh, lease, start } from '../discovery/started-peers.ts';
 
 const port = Number(new URL(await deadUrl()).port);
 const discover = `kubernetes:app.kubernetes.io/name=billing:${port}`;
@@ -79,7 +80,7 @@ test('a pod votes although its first list had only a Terminating pod at its addr
   const { peer } = await start(at(c));
   await peer.acquire('x');
   api.reply = pods(...others, pod(c, { port }));
-  await soon(() => expect(peer.status().voters).toHaveLength(3));
+  await eventually(() => expect(peer.status().voters).toHaveLength(3), soon);
 });
 
 test('a voter and doctor name the pod on a dead node while the mesh works', async () => {
@@ -92,7 +93,7 @@ test('a voter and doctor name the pod on a dead node while the mesh works', asyn
   const metadata = { name: 'lost', deletionTimestamp: '2020-01-01T00:00:00Z' };
   api.reply = pods(pod(a, { port }), pod(b, { port, metadata, spec: { nodeName: 'dead' } }));
   const words = /pod lost on node dead.*taint node dead .*out-of-service/;
-  await soon(() => expect(JSON.stringify(voter.warnings)).toMatch(words));
+  await eventually(() => expect(JSON.stringify(voter.warnings)).toMatch(words), soon);
   expect((await run(['doctor', '--json', '--discover', discover], api.env)).stdout).toMatch(words);
 });
 
@@ -134,7 +135,10 @@ test('a pod joins a mesh with a different source, and reports its missing Role',
   ips.push(b);
   const moved = await start(at(b));
   await moved.peer.acquire('x');
-  await soon(() => expect(moved.peer.status().discovery?.waiting?.message).toMatch(/Role/));
+  await eventually(
+    () => expect(moved.peer.status().discovery?.waiting?.message).toMatch(/Role/),
+    soon,
+  );
 });
 
 test.each<[RegExp, Reply]>([

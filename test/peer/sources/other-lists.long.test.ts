@@ -11,8 +11,9 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
 import { privateScopeOf } from '../../../src/peer/sources/private-directory.ts';
+import { eventually, soon } from '../../support/eventually.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { expectOneMesh, foundedAt, soon, start } from '../discovery/started-peers.ts';
+import { expectOneMesh, foundedAt, start } from '../discovery/started-peers.ts';
 import { answerLookUps } from './real-sources.ts';
 
 afterEach(() => {
@@ -134,7 +135,7 @@ test('peers that cannot restore their files lose their locks, and later rejoin',
   const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));
   chmodSync(discover, 0o777);
   for (const file of readdirSync(discover)) rmSync(join(discover, file));
-  await soon(() => expect(all.map(foundedAt)).toEqual([null, null]));
+  await eventually(() => expect(all.map(foundedAt)).toEqual([null, null]), soon);
   expect(locks.map(({ signal }) => signal.reason?.reason)).toEqual(['restarted', 'restarted']);
   const message = words('cannot recreate its socket file');
   expect(all[0]?.warnings).toContainEqual({ type: 'restarted', message });
