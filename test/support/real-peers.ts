@@ -5,12 +5,18 @@
  */
 
 import { createServer, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../examples/service/free-ports.ts';
-import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
-import { eventually } from './eventually.ts';
+import { createPeer, type Peer, type PeerOptions, type PeerWarning } from '../../src/peer/index.ts';
+import { eventually, soon } from './eventually.ts';
+import { warningsOf } from './waiting.ts';
 
-export const secret = 'the secret of the instances';
+/** Has no spaces, because a line with spaces in a secret file is rejected as a comment. */
+export const secret = 'the-right-secret-of-the-instances';
+
+/** Only for meshes with one voter, which keeps its own locks through any pause. */
+export const shortLease = 1_000;
 
 /** Creates a peer that logs nothing by default, and closes when the test finishes. */
 export async function createTestPeer(options: PeerOptions): Promise<Peer> {
@@ -24,6 +30,17 @@ export function startPeer(options: PeerOptions): Promise<Peer> {
   return createTestPeer({ lease: 4_000, prepareTimeout: 1_900, ...options });
 }
 
+export interface WatchedPeer {
+  readonly peer: Peer;
+  readonly warnings: readonly PeerWarning[];
+}
+
+/** Also collects the peer's warnings. */
+export async function startWatched(options: PeerOptions): Promise<WatchedPeer> {
+  const peer = await createTestPeer(options);
+  return { peer, warnings: warningsOf(peer) };
+}
+
 /** Waits until all peers are ready and agree on the expected voters for a mesh of this size. */
 export function untilSettled(peers: readonly Peer[]): Promise<void> {
   return eventually(() => {
@@ -34,6 +51,73 @@ export function untilSettled(peers: readonly Peer[]): Promise<void> {
       expect([state, change, voters.length, voting]).toEqual(['ready', null, count, count]);
     }
   });
+}
+
+export function foundedAt({ peer }: WatchedPeer): number | null | undefined {
+  return peer.status().discovery?.foundedAt;
+}
+
+/** Also shows that the peers exclude each other. */
+export async function expectOneMesh(all: readonly WatchedPeer[]): Promise<void> {
+  await eventually(() => {
+    expect(all.map(({ peer }) => peer.status().state)).toEqual(all.map(() => 'ready'));
+  }, soon);
+  expect(new Set(all.map(foundedAt)).size).toBe(1);
+  const [first, ...others] = all;
+  await using lock = await first?.peer.acquire('one mesh');
+  // `eventually` retries the call only if it rejects.
+  for (const { peer } of others) {
+    expect(await eventually(() => peer.tryAcquire('one mesh'), soon)).toBeNull();
+  }
+  expect(lock?.held).toBe(true);
+}
+
+/** Waits for a warning, and then checks for longer than a bootstrap takes that no mesh forms. */
+export async function expectNoMesh(
+  watched: WatchedPeer,
+  type: string,
+  words: string,
+): Promise<void> {
+  const warning = expect.objectContaining({ type, message: expect.stringContaining(words) });
+  await eventually(() => expect(watched.warnings).toContainEqual(warning), soon);
+  await sleep(3 * shortLease);
+  expect(foundedAt(watched)).toBeNull();
+  await eventually(() => expect(watched.peer.status().discovery?.waiting?.code).toBe(type), soon);
+}
+
+type Id = 'a' | 'b' | 'c';
+
+export interface Mesh extends Record<Id, Peer> {
+  readonly urls: Record<Id, string>;
+  /** The environment variables that point a command at `a`. */
+  readonly env: { readonly LOCKMESH_URL: string; readonly LOCKMESH_SECRET: string };
+  start(id: Id): Promise<Peer>;
+}
+
+/** Starts three fixed voters on loopback. */
+export async function startMesh(options: PeerOptions = {}): Promise<Mesh> {
+  const ports = await freePorts(3);
+  const urlOf = (index: number) => `${options.tls ? 'wss' : 'ws'}://127.0.0.1:${ports[index]}`;
+  const urls = { a: urlOf(0), b: urlOf(1), c: urlOf(2) };
+  async function start(id: Id): Promise<Peer> {
+    const listen = { host: '127.0.0.1', port: Number(new URL(urls[id]).port) };
+    const peer = await createTestPeer({ id, voters: urls, listen, secret, ...options });
+    await peer.ready();
+    return peer;
+  }
+  const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
+  await untilSettled([a, b, c]); // a peer is ready before its third voter votes
+  return { a, b, c, urls, env: { LOCKMESH_URL: urls.a, LOCKMESH_SECRET: secret }, start };
+}
+
+/** Options for a peer on a loopback port that bootstraps as early as possible. */
+export function onPort(port: number, discover: PeerOptions['discover']): PeerOptions {
+  const listen = { host: '127.0.0.1', port };
+  return { discover, discoveryDelay: 0, lease: shortLease, listen, secret };
+}
+
+export function listOf(ports: readonly number[]): () => string[] {
+  return () => ports.map((port) => `127.0.0.1:${port}`);
 }
 
 /** Service instances whose discovery function lists loopback ports. */

@@ -27,3 +27,8 @@ export function warningsOf(peer: Peer): PeerWarning[] {
   peer.on('warning', (warning) => warnings.push(warning));
   return warnings;
 }
+
+/** Leaves a waiter in the queue. Its call may fail when the test closes the peer. */
+export function waitFor(peer: Peer, name: string): void {
+  peer.acquire(name).catch(() => {});
+}

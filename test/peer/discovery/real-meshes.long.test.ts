@@ -6,9 +6,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/service/free-ports.ts';
 import { eventually, soon } from '../../support/eventually.ts';
+import {
+  expectOneMesh,
+  foundedAt,
+  listOf,
+  onPort,
+  startWatched,
+} from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { RealWorker } from './real-workers.ts';
-import { expectOneMesh, foundedAt, listOf, onPort, start } from './started-peers.ts';
 
 /**
  * These tests wait for a lease during a bootstrap over TCP, for a third voter, and after a kill.
@@ -21,7 +27,9 @@ function times<T>(count: number, make: () => T): T[] {
 
 test('peers on ports that the system picks form a mesh with three voters', async () => {
   const ports: number[] = [];
-  const all = await Promise.all(times(4, () => start({ ...onPort(0, listOf(ports)), lease })));
+  const all = await Promise.all(
+    times(4, () => startWatched({ ...onPort(0, listOf(ports)), lease })),
+  );
   ports.push(...all.map(({ peer }) => Number(new URL(peer.url ?? '').port)));
   await expectOneMesh(all);
   await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3), soon);
@@ -33,14 +41,14 @@ test('peers form a mesh over TLS, without a secret', async () => {
   const ports = await freePorts(3);
   const own = { lease, secret: undefined, tls };
   const options = ports.map((port) => ({ ...onPort(port, listOf(ports)), ...own }));
-  const all = await Promise.all(options.map(start));
+  const all = await Promise.all(options.map(startWatched));
   await expectOneMesh(all);
   await eventually(() => expect(all[0]?.peer.status().voters).toHaveLength(3), soon);
 });
 
 test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', async (what) => {
   const discover = temporaryFolder();
-  const [holder, other] = [await start({ discover }), await start({ discover })];
+  const [holder, other] = [await startWatched({ discover }), await startWatched({ discover })];
   await expectOneMesh([holder, other]);
   const lock = await holder.peer.acquire('x');
   const founded = foundedAt(holder);
@@ -48,7 +56,7 @@ test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', 
   if (what === 'folder') rmSync(discover, { recursive: true });
   else for (const name of names) rmSync(join(discover, name));
   // The new peer sees only its own file at first.
-  const late = await start({ discover });
+  const late = await startWatched({ discover });
   await expectOneMesh([holder, other, late]);
   expect(await late.peer.tryAcquire('x')).toBeNull();
   expect([lock.held, foundedAt(late)]).toEqual([true, founded]);
@@ -59,9 +67,9 @@ test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', 
 
 test('in single-host mode, a peer with a wrong secret causes no split brain', async () => {
   const discover = temporaryFolder();
-  const running = await start({ discover, secret: 'the right secret' });
+  const running = await startWatched({ discover, secret: 'the right secret' });
   const lock = await running.peer.acquire('x');
-  const odd = await start({ discover, secret: 'the wrong secret' });
+  const odd = await startWatched({ discover, secret: 'the wrong secret' });
   await eventually(
     () => expect(odd.peer.status().discovery?.waiting?.message).toMatch(/secret/),
     soon,
@@ -73,7 +81,7 @@ test('in single-host mode, a peer with a wrong secret causes no split brain', as
 // More peers need a process each, as in `npm run test:faults -- --suite crowd`.
 test('20 peers that start together in one directory all get a lock, with no refusals', async () => {
   const discover = temporaryFolder();
-  const all = await Promise.all(times(20, () => start({ discover })));
+  const all = await Promise.all(times(20, () => startWatched({ discover })));
   await Promise.all(all.map(({ peer }) => peer.locks.request(peer.id, () => {})));
   expect(new Set(all.map(foundedAt)).size).toBe(1);
   expect(all.flatMap(({ warnings }) => warnings).filter(({ type }) => type === 'refused')).toEqual(

@@ -14,13 +14,18 @@ import { createObserver } from '../../../src/tools/observer/create-observer.ts';
 import { Running, run } from '../../support/command.ts';
 import { eventually, soon } from '../../support/eventually.ts';
 import { json, mockApi, pod, pods, type Reply } from '../../support/mock-kubernetes.ts';
+import { expectNoMesh, expectOneMesh, shortLease, startWatched } from '../../support/real-peers.ts';
 import { deadUrl, failureOf } from '../../support/sockets.ts';
-import { expectNoMesh, expectOneMesh, lease, start } from '../discovery/started-peers.ts';
 
 const port = Number(new URL(await deadUrl()).port);
 const discover = `kubernetes:app.kubernetes.io/name=billing:${port}`;
 const [a, b, c, d] = ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
-const at = (host: string) => ({ discover, discoveryDelay: 0, lease, listen: { host, port } });
+const at = (host: string) => ({
+  discover,
+  discoveryDelay: 0,
+  lease: shortLease,
+  listen: { host, port },
+});
 const own = { name: hostname(), port };
 
 test.each<[string, string, Reply]>([
@@ -32,7 +37,7 @@ test.each<[string, string, Reply]>([
   ['not-listed', 'Remove the "listen.host"', pods(pod(b, own))],
 ])('a peer waits with %s, and reports "%s", until it is fixed', async (code, words, reply) => {
   const api = await mockApi(reply);
-  const started = await start(at(a));
+  const started = await startWatched(at(a));
   await expectNoMesh(started, code, words);
   expect(started.peer.status().discovery?.waiting?.message).toContain(words);
   const error = await failureOf(started.peer.ready({ signal: AbortSignal.timeout(1) }));
@@ -44,14 +49,14 @@ test.each<[string, string, Reply]>([
 
 test('a slow API response is a failure, and its connection is closed', async () => {
   const { requests } = await mockApi((to) => to.write('{'));
-  await expectNoMesh(await start(at(a)), 'no-list', 'within 20 s. Check the API server');
+  await expectNoMesh(await startWatched(at(a)), 'no-list', 'within 20 s. Check the API server');
   expect(requests[0]?.socket.destroyed).toBe(true);
 });
 
 test('an API that takes 9 s is reported, and one that takes 6 s allows a bootstrap', async () => {
   let ms = 9_000;
   await mockApi((to) => setTimeout(pods(pod(a, own)), ms, to));
-  const started = await start(at(a));
+  const started = await startWatched(at(a));
   await expectNoMesh(
     started,
     'not-listed',
@@ -67,7 +72,7 @@ test.each([
 ])('with the option zone: %s, the zone is the %s', async (zone, expected) => {
   const metadata = { labels: { 'topology.kubernetes.io/zone': 'label' } };
   await mockApi(pods(pod(a, { ...own, metadata })));
-  const { peer } = await start({ ...at(a), zone });
+  const { peer } = await startWatched({ ...at(a), zone });
   await peer.ready();
   expect(peer.status().discovery?.zone).toBe(expected);
 });
@@ -76,8 +81,8 @@ test('a pod votes although its first list had only a Terminating pod at its addr
   const others = [pod(a, { port }), pod(b, { port })];
   const metadata = { deletionTimestamp: new Date().toISOString() };
   const api = await mockApi(pods(...others, pod(c, { port, metadata })));
-  await expectOneMesh([await start(at(a)), await start(at(b))]);
-  const { peer } = await start(at(c));
+  await expectOneMesh([await startWatched(at(a)), await startWatched(at(b))]);
+  const { peer } = await startWatched(at(c));
   await peer.acquire('x');
   api.reply = pods(...others, pod(c, { port }));
   await eventually(() => expect(peer.status().voters).toHaveLength(3), soon);
@@ -85,7 +90,7 @@ test('a pod votes although its first list had only a Terminating pod at its addr
 
 test('a voter and doctor name the pod on a dead node while the mesh works', async () => {
   const api = await mockApi(pods(pod(a, { port })));
-  const voter = await start(at(a));
+  const voter = await startWatched(at(a));
   await voter.peer.ready();
   const mute = createServer((socket) => socket.resume().on('error', () => {}));
   await once(mute.listen(port, b), 'listening');
@@ -101,10 +106,10 @@ test('a pod whose release omits the port can lock, stays unready, and reports wh
   const of = (name: string) => ({ ownerReferences: [{ kind: 'ReplicaSet', name }] });
   const old = pod(a, { port, metadata: of('billing-old') });
   await mockApi(pods(old, pod(b, { port: 80, metadata: of('billing-new') })));
-  await (await start(at(a))).peer.ready();
-  const { peer, warnings } = await start(at(b));
+  await (await startWatched(at(a))).peer.ready();
+  const { peer, warnings } = await startWatched(at(b));
   await peer.acquire('x');
-  await sleep(4 * lease);
+  await sleep(4 * shortLease);
   expect(peer.health().ready).toBe(false);
   expect(JSON.stringify(warnings)).toContain('Deployment billing without any pod that can vote');
 });
@@ -112,9 +117,9 @@ test('a pod whose release omits the port can lock, stays unready, and reports wh
 test('a Job and lockmesh run join quietly; crashing pods block no peer or command', async () => {
   const crashing = pod(c, { port, state: 'waiting' });
   const api = await mockApi(pods(pod(a, { port }), pod(b, { port: 80 }), crashing));
-  const voter = await start(at(a));
+  const voter = await startWatched(at(a));
   await voter.peer.ready();
-  const job = await start(at(b));
+  const job = await startWatched(at(b));
   await expectOneMesh([voter, job]);
   const env = { ...api.env, LOCKMESH_DISCOVER: discover, LOCKMESH_LISTEN_HOST: d };
   const ran = await run(['run', 'x', '--', 'echo', 'ran'], env);
@@ -130,10 +135,10 @@ test('a Job and lockmesh run join quietly; crashing pods block no peer or comman
 test('a pod joins a mesh with a different source, and reports its missing Role', async () => {
   await mockApi(json({}, 403));
   const ips = [a];
-  const old = await start({ ...at(a), discover: () => ips.map((ip) => `${ip}:${port}`) });
+  const old = await startWatched({ ...at(a), discover: () => ips.map((ip) => `${ip}:${port}`) });
   await old.peer.ready();
   ips.push(b);
-  const moved = await start(at(b));
+  const moved = await startWatched(at(b));
   await moved.peer.acquire('x');
   await eventually(
     () => expect(moved.peer.status().discovery?.waiting?.message).toMatch(/Role/),
@@ -155,11 +160,11 @@ test.each<[RegExp, Reply]>([
 
 test('starting without a service account, or outside a pod, is rejected', async () => {
   rmSync(`${(await mockApi(pods())).folder}/namespace`);
-  await expect(start(at(a))).rejects.toThrow('automountServiceAccountToken');
+  await expect(startWatched(at(a))).rejects.toThrow('automountServiceAccountToken');
   vi.stubEnv('KUBERNETES_SERVICE_HOST', undefined);
   const message = expect.stringMatching(/kubectl\s+exec/);
   const error = { code: 'ERR_CONFIG', field: 'discover', message };
-  await expect(start(at(a))).rejects.toMatchObject(error);
+  await expect(startWatched(at(a))).rejects.toMatchObject(error);
   await expect(createObserver({ discover })).rejects.toMatchObject(error);
   const env = { LOCKMESH_DISCOVER: discover, LOCKMESH_LISTEN_HOST: a };
   for (const args of [['status'], ['doctor'], ['run', 'x', '--', 'true']]) {

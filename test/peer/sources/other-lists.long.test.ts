@@ -12,8 +12,8 @@ import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
 import { privateScopeOf } from '../../../src/peer/sources/private-directory.ts';
 import { eventually, soon } from '../../support/eventually.ts';
+import { expectOneMesh, foundedAt, startWatched } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { expectOneMesh, foundedAt, start } from '../discovery/started-peers.ts';
 import { answerLookUps } from './real-sources.ts';
 
 afterEach(() => {
@@ -131,7 +131,7 @@ test.runIf(process.geteuid?.() === 0)('a peer that drops root keeps its file', a
 
 test('peers that cannot restore their files lose their locks, and later rejoin', async () => {
   const discover = temporaryFolder();
-  const all = [await start({ discover }), await start({ discover })];
+  const all = [await startWatched({ discover }), await startWatched({ discover })];
   const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));
   chmodSync(discover, 0o777);
   for (const file of readdirSync(discover)) rmSync(join(discover, file));

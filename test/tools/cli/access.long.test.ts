@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createPeer } from '../../../src/peer/index.ts';
 import { type Result, Running, run } from '../../support/command.ts';
-import { secret, startMesh } from './mesh.ts';
+import { secret, startMesh } from '../../support/real-peers.ts';
 
 function expectFailure(result: Result, code: number, text: string): void {
   expect(result).toEqual({ code, stdout: '', stderr: expect.stringContaining(text) });

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { packageVersion } from '../../../src/tools/observer/own-report.ts';
 import { run } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
-import { startPeer, untilSettled } from '../../support/real-peers.ts';
+import { startMesh, startPeer, untilSettled } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { startMesh, waitFor } from './mesh.ts';
+import { waitFor } from '../../support/waiting.ts';
 
 test('status reports whether locks are being granted as voters stop', async () => {
   const { b, c, env } = await startMesh();

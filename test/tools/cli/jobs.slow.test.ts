@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import type { Lock, Peer } from '../../../src/peer/index.ts';
 import { run } from '../../support/command.ts';
+import { startMesh } from '../../support/real-peers.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
-import { startMesh } from './mesh.ts';
 
 const perFire = { per: 'fire' } as const;
 

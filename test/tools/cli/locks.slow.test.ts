@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { Running, run, start } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
-import { untilAborted } from '../../support/waiting.ts';
-import { secret, startMesh, waitFor } from './mesh.ts';
+import { secret, startMesh } from '../../support/real-peers.ts';
+import { untilAborted, waitFor } from '../../support/waiting.ts';
 
 test('no command prints the hidden characters of a name', async () => {
   const name = '\x1b[2J\n\x9b\u202e<b>$(echo)';

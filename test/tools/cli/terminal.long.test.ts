@@ -4,7 +4,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { run, startOnTerminal } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
-import { startMesh, waitFor } from './mesh.ts';
+import { startMesh } from '../../support/real-peers.ts';
+import { waitFor } from '../../support/waiting.ts';
 
 test('a terminal gets colors and truncated names, and a pipe gets neither', async () => {
   const { b, env } = await startMesh();

@@ -5,9 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { Running, startOnTerminal } from '../../../support/command.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { startPeer } from '../../../support/real-peers.ts';
+import { startMesh, startPeer } from '../../../support/real-peers.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { startMesh } from '../mesh.ts';
 import { guardOf, isRunning, pidsOf, startJob, stubborn, untilEnded } from './run-jobs.ts';
 
 /** A service that is the only voter. */

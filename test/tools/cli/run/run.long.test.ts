@@ -9,10 +9,9 @@ import { joinMesh } from '../../../../src/tools/cli/run/join-mesh.ts';
 import { takeLock } from '../../../../src/tools/cli/run/take-lock.ts';
 import { Running, run } from '../../../support/command.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { Service, secret, startPeer } from '../../../support/real-peers.ts';
+import { Service, secret, startMesh, startPeer } from '../../../support/real-peers.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { snippetsOf } from '../../../tidy/snippets.ts';
-import { startMesh } from '../mesh.ts';
 import { startJob } from './run-jobs.ts';
 
 const inFolder = () => ({ LOCKMESH_DISCOVER: temporaryFolder() });
