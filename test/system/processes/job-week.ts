@@ -1,4 +1,27 @@
-/** The job in jobs.md must complete once in each of eight nights, each with a different event. */
+/**
+ * The job in jobs.md must complete once in each of eight nights, each with a different event.
+ *
+ * The test reads the cron expression and options from jobs.md. Each event is listed with the
+ * evidence that it was timed correctly:
+ *
+ * - A restart one hour after the run: the run completed before the shutdown.
+ * - A rolling update during the run: the work's signal aborted.
+ * - A restart of all instances during the run: the work's signal aborted.
+ * - A crash during the run: the killed process was running an attempt.
+ * - A two-minute reboot at the due time: no attempt started before the shutdown.
+ * - A four-hour outage: no attempt started before the processes were killed.
+ * - A failed run, with a fix and a restart six hours later: the first attempt and all retries
+ *   failed.
+ * - A five-minute database outage: the first attempt failed.
+ *
+ * The processes see a shifted `Date.now`, while timers, leases and backoff use real time. The
+ * backoff and the database outage are both 100 times shorter than stated, and
+ * `test/peer/jobs/surprising-runs.test.ts` runs them at full length on a manual clock. The clock
+ * skips hours only while no instance is running, so there is also a full shutdown between nights.
+ *
+ * The clock pauses just before each due time until all instances are ready, and the test decides
+ * when an attempt finishes. A busy machine therefore cannot make an event miss its run.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -2,6 +2,9 @@
  * Bootstraps in a discovery directory that current peers share with peers of a release. They may
  * take a lease period and lose locks. `Rivals` checks mutual exclusion, tokens, and that no lock is
  * lost before its deadline.
+ *
+ * The release's peers take part both as bootstrapping peers and as holders. The test also kills a
+ * bootstrapping peer after its announcement.
  */
 
 import assert from 'node:assert/strict';

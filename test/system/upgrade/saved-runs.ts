@@ -1,4 +1,13 @@
-/** Saved runs work in a directory that is shared with released peers (rule 15.20). */
+/**
+ * Saved runs work in a directory that is shared with released peers (rule 15.20).
+ *
+ * The job in jobs.md first completes on 0.3.0 peers. A rolling upgrade followed by a full shutdown
+ * must not repeat that run. On a second night, the 0.3.0 peers start in a directory that already
+ * contains saved runs.
+ *
+ * For 0.4.0 and later releases, the test upgrades and rolls back through full shutdowns. Neither
+ * version may repeat a run that the other has saved.
+ */
 
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';

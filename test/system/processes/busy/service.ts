@@ -1,6 +1,10 @@
 /**
  * Restarts a busy service in single-host mode. Password hashes saturate its thread pool, and its
  * event loop is blocked a third of the time. It must neither miss nor repeat a run.
+ *
+ * The service uses `withLock`, a worker, `runOnce`, and 30 synchronous jobs that are due every 6 s.
+ * One instance restarts during its runs and over a due time. Then two instances go through a
+ * rolling update, and both are killed between runs.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,9 @@
-/** The `ordinary-day` suite: events that must neither destroy a mesh nor keep it from forming. */
+/**
+ * The `ordinary-day` suite: events that must neither destroy a mesh nor keep it from forming.
+ *
+ * Each instance holds one lock, acquires a free lock ten times per second, and calls two jobs. One
+ * job has a single occurrence, and the other has one every second.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,10 @@
-/** Kills each subset of four holders in single-host mode, each time in a new mesh. */
+/**
+ * Kills each subset of four holders in single-host mode, each time in a new mesh.
+ *
+ * The four processes each hold one lock and wait for the other three. For each of the 15 subsets,
+ * the case prints the lost locks and the time until each freed lock is granted again. After all
+ * four are killed, a fifth process creates a peer and acquires the locks.
+ */
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,18 @@
-/** The `soak` suite: two instances stay up while others come and go, and nothing may leak. */
+/**
+ * The `soak` suite: two instances stay up while others come and go, and nothing may leak.
+ *
+ * One voter and one member stay up for the whole run, in single-host mode, with metrics and a 5 s
+ * lease. Three or four other instances come and go, and every second one is killed. Together they
+ * request about 1,500 new names per second, and use hot locks, permits, jobs and `runOnce`. The
+ * report counts lost locks, failed calls, warnings and bootstraps, because a stalled machine can
+ * cause them.
+ *
+ * The two long-lived processes are sampled after a full garbage collection. The minimum in the last
+ * sixth of the samples may exceed the minimum in the second sixth by at most a limit set in
+ * flatness.ts. A final heap snapshot may contain the IDs of the last 64 departed peers, and at most
+ * 32 earlier ones. V8's optimizers are disabled, because their own data grows by about 500 KiB
+ * between the two windows.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
