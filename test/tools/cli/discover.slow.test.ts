@@ -16,7 +16,7 @@ test('each command finds the mesh in a discovery directory', async () => {
   const status = await run(['status', '--discover', discover]);
   expect(status.stdout).toContain('Run at least three instances to get three voters');
   expect(status.stdout).toContain(`${discover} lists 2 addresses. The mesh was bootstrapped`);
-  expect(status.stdout).toMatch(new RegExp(`\\.sock +answers +${other.id}`));
+  expect(status.stdout).toMatch(new RegExp(`${other.id} +member .* ${process.pid}\n`));
   expect(status.code).toBe(0);
   const env = { LOCKMESH_DISCOVER: discover };
   expect((await run(['locks'], env)).stdout).toMatch(new RegExp(`invoice +${holder.id}`));
