@@ -119,8 +119,9 @@ export interface Locks {
    *
    * The call behaves like {@link Peer.withLock}, except where the Web Locks standard differs:
    *
-   * - It takes a single name, which must not start with `-`.
-   * - It ignores unknown options, and emits an `unknown-option` warning.
+   * - It takes a single name, which must not start with `-`, as a random ID might.
+   * - It ignores unknown options, and emits an `unknown-option` warning. `withLock` rejects them
+   *   with a `TypeError`.
    * - `lock.signal` does not abort when the callback throws, so tasks that the callback has started
    *   keep running after the lock is released.
    *

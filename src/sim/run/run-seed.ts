@@ -3,7 +3,7 @@
  *
  *     nodes start ──▶ all are ready ──▶ faults and scenario begin ──▶ return or failure
  *
- * Clocks, timers and sockets are simulated (see guards.ts).
+ * Clocks, timers and sockets are simulated (see src/sim/node-apis).
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
