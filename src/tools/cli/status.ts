@@ -1,10 +1,11 @@
 /** Implements `lockmesh status`: shows whether the mesh can grant locks. */
 
+import { findPid } from '../../peer/sources/directory-listeners.ts';
 import type { MeshReport, MeshView, PeerEntry } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
 import { isDirectorySource } from '../report/findings-discovery.ts';
-import { askedStatus, usesDiscovery } from '../report/findings-model.ts';
+import { askedStatus, reportingPeers, usesDiscovery } from '../report/findings-model.ts';
 import type { Line } from '../report/line.ts';
 import {
   describeLoad,
@@ -65,10 +66,10 @@ export function peerTable(report: MeshReport, members: readonly PeerEntry[] = []
   if (report.mesh.voters.length === 0) return [];
   // A socket's file name does not help an operator to find its process.
   const hasPids = isSingleHost(report);
-  const detailsOf = ({ address, report: own }: PeerEntry): string[] => [
-    `${own?.counts.held ?? '?'}`,
-    `${own?.counts.waiting ?? '?'}`,
-    hasPids ? `${own?.pid ?? '?'}` : (address ?? ''),
+  const detailsOf = (peer: PeerEntry): string[] => [
+    `${peer.report?.counts.held ?? '?'}`,
+    `${peer.report?.counts.waiting ?? '?'}`,
+    hasPids ? `${pidOf(peer, report) ?? '?'}` : (peer.address ?? ''),
   ];
   const voters = voterRows(report).map((voter) => [
     voter.id,
@@ -86,6 +87,18 @@ export function peerTable(report: MeshReport, members: readonly PeerEntry[] = []
     hasPids ? 'PID' : 'ADDRESS',
   ];
   return table([head, ...voters, ...others], [2, 3, 4]);
+}
+
+/** An unresponsive peer cannot report its PID, so this looks for the process behind its socket. */
+function pidOf(peer: PeerEntry, report: MeshReport): number | undefined {
+  // The search is too slow for the many members that a report can leave out.
+  if (peer.report !== null || peer.missing === 'unasked') return peer.report?.pid;
+  const directory = askedStatus(report)?.discovery?.source;
+  const socket =
+    reportingPeers(report)
+      .flatMap((other) => other.report.status.discovery?.addresses ?? [])
+      .find(({ detail }) => detail === peer.id)?.address ?? peer.address?.split('/')[2];
+  return directory && socket ? findPid(directory, socket) : undefined;
 }
 
 /** Across hosts, the address table shows the members instead. */

@@ -63,3 +63,25 @@ test('each peer reports a frozen third instance until it resumes', async () => {
   child.kill('SIGCONT');
   await untilHealthy();
 }, 180_000);
+
+test('status shows the PID of a frozen member', async () => {
+  const options = { discover: temporaryFolder(), lease: 30_000 };
+  const voter = await startPeer(options);
+  await voter.ready();
+  const code = `require(process.argv[1]).createPeer(${JSON.stringify(options)})`;
+  const { child } = new Running(
+    process.execPath,
+    ['-e', code, resolve('dist/package/index.cjs')],
+    {},
+  );
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await eventually(() => {
+    const { discovery, members } = voter.status();
+    expect(discovery?.addresses).toContainEqual(expect.objectContaining({ detail: members[0] }));
+    expect(members).toHaveLength(1);
+  });
+
+  child.kill('SIGSTOP');
+  const { stdout } = await run(['status', '--discover', options.discover]);
+  expect(stdout).toMatch(new RegExp(` member +\\? +\\? +${child.pid}\n`));
+});
