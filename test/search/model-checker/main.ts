@@ -37,12 +37,9 @@ function main(): void {
   for (const [flag, value] of Object.entries({ states: values.states, workers: values.workers })) {
     if (!/^[1-9]\d*$/.test(value)) refuse(`--${flag} must be a positive integer, not ${value}`);
   }
-  const chosen = select(
-    positionals.length > 0 ? positionals.map(findScope) : defaultScopes,
-    { only: values.only },
-    large,
-  );
-  if (values.list) printAndExit(chosen.map(describeScope));
+  const candidates = positionals.length > 0 ? positionals.map(findScope) : defaultScopes;
+  const listed = candidates.map((scope) => ({ name: describeScope(scope), scope }));
+  const chosen = select(listed, values, large).map(({ scope }) => scope);
   const families = [...new Set(chosen.map(familyOf))];
   const job: Job = {
     scopes: families.flatMap((family) => chosen.filter((scope) => familyOf(scope) === family)),
