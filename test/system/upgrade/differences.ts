@@ -28,6 +28,7 @@ type Kind =
   | 'I/O that works in a simulation'
   | 'a failure report without protocol events'
   | 'a new warning'
+  | 'a changed table in the text output of the CLI'
   | 'superseded by a later release';
 
 export interface Difference {
@@ -183,4 +184,21 @@ export const differences: readonly Difference[] = [
       ],
     ],
   },
+  ...Object.entries({
+    'test/cli/discover.long.test.ts': ['4c293409'],
+    'test/cli/discover.slow.test.ts': ['d64ef6bf'],
+    'test/tools/cli/discover.slow.test.ts': ['ff235ef4', '29054ce6', 'b91cc7a3', '84790533'],
+  }).map(
+    ([file, commits]): Difference => ({
+      commits,
+      file,
+      tests: ['each command finds the mesh in a'],
+      kind: 'a changed table in the text output of the CLI',
+      reason: 'In single-host mode, status lists a member with its PID, and not by its socket.',
+      edits: [
+        ['\\\\.sock +answers +', '\\n'],
+        ['}`));\n  expect(status.code)', '} +member .* \\\\d+\\n`));\n  expect(status.code)'],
+      ],
+    }),
+  ),
 ];
