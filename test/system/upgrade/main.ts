@@ -29,6 +29,7 @@ import { requireFoundings } from './bootstraps.ts';
 import { requireClosedPort, requireDoctor } from './doctor.ts';
 import { requireStalledBootstraps } from './exited-voters.ts';
 import { requireFleets } from './fleets.ts';
+import { requireIncident } from './incident.ts';
 import { requireJobs } from './jobs.ts';
 import { requireKills } from './kills.ts';
 import { requireListing } from './listing.ts';
@@ -82,6 +83,11 @@ function addCases(release: Release): void {
       add('half of its peers are upgraded and rolled back', async (old) => {
         await requireRoundTrip(old, await ways['a directory'](), ['a', 'b']);
       });
+      cases[`${release.commit}: an incident between an upgrade and a rollback`] = asRoot(
+        async () => {
+          await requireIncident(startOf(await built(release)).lockmesh);
+        },
+      );
     }
     for (const [where, isInFolder] of Object.entries({
       'by DNS': false,

@@ -22,6 +22,11 @@ export interface Page {
   /** When its last call of the job `once` ended. */
   calledAt: number;
   readonly grants: number[];
+  /** When it was last granted each lock. */
+  readonly grantedAt: Map<string, number>;
+  /** When it last saw that it held each lock. */
+  readonly heldAt: Map<unknown, number>;
+  readonly runs: (Entry & { readonly type: 'run' })[];
 }
 
 /**
@@ -68,6 +73,11 @@ export class Logbook {
   snippet(load: Load = 'work'): string {
     const probe = JSON.stringify(new URL('./probe.js', import.meta.url));
     return `new (await import(${probe})).Probe(peer, ${JSON.stringify(this.folder)}).${load}();\n`;
+  }
+
+  /** All processes, including those that have exited. */
+  pages(): Page[] {
+    return this.#read();
   }
 
   /** The processes that run, and whose peers are open. */
@@ -256,6 +266,9 @@ export class Logbook {
           readyAt: Infinity,
           calledAt: 0,
           grants: [],
+          grantedAt: new Map(),
+          heldAt: new Map(),
+          runs: [],
         },
       };
       this.#files.set(pid, file);
@@ -269,9 +282,11 @@ export class Logbook {
   #enter(page: Page, entry: Entry): void {
     if (entry.type === 'operation') {
       this.#record.operations.push(entry.operation);
+      for (const name of entry.operation.names) page.heldAt.set(name, entry.at);
       if (entry.operation.op !== 'acquire') return;
       page.grants.push(entry.at);
       for (const name of entry.operation.names.filter((it) => typeof it === 'string')) {
+        page.grantedAt.set(name, entry.at);
         // The files are not read in the order of their lines' times.
         if (entry.at > (this.lastGrants.get(name)?.at ?? 0))
           this.lastGrants.set(name, { page, at: entry.at });
@@ -286,6 +301,7 @@ export class Logbook {
       const incident = { type: 'repeated run', code: entry.job, message, at: entry.at } as const;
       if (this.#fires.has(message)) page.incidents.push(incident);
       this.#fires.add(message);
+      page.runs.push(entry);
     } else if (entry.type === 'home') page.home = entry;
     else if (entry.type === 'ready') page.readyAt = entry.at;
     else if (entry.type === 'only votes') page.onlyVotes = true;

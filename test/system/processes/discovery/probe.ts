@@ -11,6 +11,7 @@ import type { Peer } from '../../../../src/peer/api/peer.ts';
 import type { PeerStatus } from '../../../../src/peer/api/status.ts';
 import type { HistoryOperation } from '../../../../src/sim/history/index.ts';
 import { now } from '../messages.ts';
+import { startMixedLoad } from './mixed-load.ts';
 
 /** The part of `peer.status()` that changes rarely. */
 export interface View extends Pick<PeerStatus, 'id' | 'state' | 'epoch'> {
@@ -27,6 +28,9 @@ export interface Incident {
   readonly type: 'warning' | 'loss' | 'acquire' | 'tryAcquire' | 'repeated run';
   readonly code: string;
   readonly message: string;
+  /** The run that a warning is about. */
+  readonly job?: string | undefined;
+  readonly due?: number | undefined;
 }
 
 export type News =
@@ -46,7 +50,10 @@ export type News =
 export type Entry = News & { readonly at: number };
 
 /** The method of the probe that an instance calls. */
-export type Load = 'idle' | 'light' | 'shortLocks' | 'watch' | 'work';
+export type Load = 'idle' | 'light' | 'mixed' | 'shortLocks' | 'watch' | 'work';
+
+/** What the history needs to know about a lock, a permit or a scheduled run. */
+export type Hold = Pick<Lock, 'held' | 'name' | 'token'>;
 
 export class Probe {
   readonly #peer: Peer;
@@ -63,7 +70,9 @@ export class Probe {
     this.#peer = peer;
     this.#folder = folder;
     this.#file = openSync(join(folder, `${this.#pid}`), 'a');
-    peer.on('warning', ({ type, message }) => this.#note({ type: 'warning', code: type, message }));
+    peer.on('warning', ({ type, message, job, due }) => {
+      this.#note({ type: 'warning', code: type, message, job, due: due?.getTime() });
+    });
     peer.on('lost', (_, { reason, message }) =>
       this.#note({ type: 'loss', code: reason, message }),
     );
@@ -148,6 +157,16 @@ export class Probe {
     }
   }
 
+  /** Makes README's four calls, and keeps a semaphore full. */
+  mixed(): void {
+    setInterval(() => this.#look(), 100).unref();
+    startMixedLoad(this.#peer, {
+      note: (news) => this.#note(news),
+      observe: (hold, goesOn) => this.#observe(hold, goesOn, 100),
+      repeat: (pauseMs, call) => this.#repeat('acquire', pauseMs, call),
+    });
+  }
+
   #schedule(job: string, dueNow: () => number | string): void {
     this.#repeat('tryAcquire', 1_000, async () => {
       const due = dueNow();
@@ -198,7 +217,7 @@ export class Probe {
   }
 
   /** Records moments at which the lock was certainly held, as ../holder.ts does. */
-  async #hold(lock: Lock, goesOn: () => boolean, stepMs = 100): Promise<void> {
+  async #observe(lock: Hold, goesOn: () => boolean, stepMs: number): Promise<void> {
     const hold = `${this.#pid}.${++this.#lastHold}`;
     const record = (rest: Pick<HistoryOperation, 'op' | 'result' | 'token'>): boolean => {
       const at = now();
@@ -210,6 +229,10 @@ export class Probe {
     record({ op: 'acquire', result: 'ok', token: lock.token });
     while (goesOn() && record({ op: 'look', result: 'held' })) await sleep(stepMs);
     record({ op: 'release', result: 'ok' });
+  }
+
+  async #hold(lock: Lock, goesOn: () => boolean, stepMs = 100): Promise<void> {
+    await this.#observe(lock, goesOn, stepMs);
     try {
       lock.throwIfLost(); // a release would hide a loss that no timer has seen yet
     } catch {

@@ -1,0 +1,100 @@
+/** The load of a service that makes README's four calls and keeps a semaphore full. */
+
+import type { Peer } from '../../../../src/peer/api/peer.ts';
+import type { ScheduledRun } from '../../../../src/peer/api/schedule.ts';
+import { now } from '../messages.ts';
+import type { Hold, News } from './probe.ts';
+
+interface Recorder {
+  note(news: News): void;
+  /** Records a hold in the history, until it is lost or `goesOn` returns false. */
+  observe(hold: Hold, goesOn: () => boolean): Promise<void>;
+  /** Repeats a call until the shutdown begins. An error fails the test's current step. */
+  repeat(pauseMs: number, call: () => Promise<void>): void;
+}
+
+/** A job with retries fails each first attempt. */
+export const schedules = [
+  { job: 'poll', intervalMs: 1_000, retries: 0 },
+  { job: 'report', intervalMs: 7_000, retries: 0 },
+  { job: 'bill', intervalMs: 5_000, retries: 10 },
+] as const;
+
+/** The permits' names in the history. Each instance has enough callers to take all of them. */
+export const permitNames: readonly string[] = Array.from({ length: 6 }, (_, slot) => {
+  return permitName(slot);
+});
+
+/** How long each instance holds the lock `invoice`, while the other instances wait for it. */
+export const invoiceMs = 700;
+
+export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder): void {
+  const work = (hold: Hold, ms: number): Promise<void> => {
+    const deadline = now() + ms;
+    return observe(hold, () => now() < deadline);
+  };
+  const keepCalling = (pauseMs: number, call: () => Promise<unknown>): void => {
+    repeat(pauseMs, async () => {
+      await call().catch((error) => {
+        // The probe records a lost lock separately, and a shutdown rejects the waiting calls.
+        const isShutdown = error.code === 'ERR_PEER_CLOSED' && peer.closing.aborted;
+        if (error.code !== 'ERR_LOCK_LOST' && !isShutdown) throw error;
+      });
+    });
+  };
+
+  keepCalling(0, () => peer.withLock('invoice', (lock) => work(lock, invoiceMs)));
+
+  for (const { job, intervalMs, retries } of schedules) {
+    const runJob = async (run: ScheduledRun): Promise<void> => {
+      const { attempt, due } = run;
+      note({ type: 'run', job: attempt === 1 ? job : `${job}, attempt ${attempt}`, due: +due });
+      await work(holdOf(job, run), 200);
+      if (retries > 0 && attempt === 1) throw new Error('deadlock detected');
+    };
+    peer.schedule(job, intervalMs, runJob, retries > 0 ? { retries } : {});
+  }
+
+  peer.singleton('worker', (signal, lock) => observe(lock, () => !signal.aborted), {
+    per: 'always',
+  });
+
+  keepCalling(500, async () => {
+    const due = Math.floor(Date.now() / 2_000);
+    let hasRun = false;
+    const refresh = async (lock: Hold): Promise<void> => {
+      await work(lock, 100);
+      hasRun = true;
+    };
+    await peer.runOnce(`refresh ${due}`, refresh, { keep: 3_600_000 });
+    // An interrupted function is meant to run again, so only a completed call counts.
+    if (hasRun) note({ type: 'run', job: 'refresh', due });
+  });
+
+  const semaphore = peer.semaphore('exports', permitNames.length);
+  for (const _ of permitNames) {
+    keepCalling(0, () => {
+      return semaphore.request((permit) => work(holdOf(permitName(permit.slot), permit), 300));
+    });
+  }
+}
+
+function permitName(slot: number): string {
+  return `permit ${slot}`;
+}
+
+/** A scheduled run has no `held`, and a permit's tokens increase only within its slot. */
+function holdOf(name: string, source: Pick<ScheduledRun, 'throwIfLost' | 'token'>): Hold {
+  return {
+    name,
+    token: source.token,
+    get held(): boolean {
+      try {
+        source.throwIfLost();
+        return true;
+      } catch {
+        return false;
+      }
+    },
+  };
+}
