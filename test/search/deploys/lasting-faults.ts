@@ -31,7 +31,7 @@ export interface LastingFault {
   readonly holdsLocks: boolean;
   /** Whether every host that fixed voters serve must be served. */
   readonly isGuaranteed: boolean;
-  /** The releases that this row may be worse than. docs/upgrading.md gives the reason. */
+  /** The releases that this row may be worse than. Add one only if an issue accepts that. */
   readonly mayBeWorseThan: readonly string[];
 }
 

@@ -38,7 +38,7 @@ export interface Setup {
   readonly lookups?: 'fail' | 'freeze';
   /** How long to observe the service after the deploy. Default: 70 s. */
   readonly observeMs?: number;
-  /** The releases that this row may be worse than. docs/upgrading.md gives the reason. */
+  /** The releases that this row may be worse than. Add one only if an issue accepts that. */
   readonly mayBeWorseThan?: readonly string[];
 }
 
