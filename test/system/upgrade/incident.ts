@@ -40,7 +40,8 @@ async function play(fleet: Fleet, release: string, victim: Victim): Promise<void
   await serves(logbook);
 
   await logbook.runStep(`${victim}: an upgrade`, 'some locks', () => deploy(fleet, current));
-  const upgradedAt = Date.now() - (now() - Math.max(...logbook.running().map((it) => it.readyAt)));
+  const lastReadyAt = Math.max(...logbook.running().map(({ readyAt }) => readyAt));
+  const upgradedAt = Date.now() - (now() - lastReadyAt); // due times use the wall clock
 
   const [one, other, third] = logbook.running();
   assert(one && other && third);
@@ -49,6 +50,7 @@ async function play(fleet: Fleet, release: string, victim: Victim): Promise<void
   await logbook.runStep(`${victim}: a broken link`, 'some locks', async () => {
     await sleep(3 * fleet.times.lease); // a lockout begins only when the voters change
     await serves(logbook);
+    assert(!one.view?.isCalm && !other.view?.isCalm, 'Both ends must miss a voter');
   });
 
   const keepsQuorum = victim === 'one end of the link';
@@ -64,13 +66,13 @@ async function play(fleet: Fleet, release: string, victim: Victim): Promise<void
     await repair();
     await logbook.formed(3);
     await serves(logbook);
+    console.log(`${victim}: ${await requireDueRuns(logbook, upgradedAt)}`);
   });
-  console.log(`${victim}: ${await requireDueRuns(logbook, upgradedAt)}`);
 
   await logbook.runStep(`${victim}: a rollback`, 'some locks', () => deploy(fleet, release));
   await fleet.stop(...logbook.running());
 
-  // The cost `the mesh` excuses a repeated run, but this test does not.
+  // The cost `the mesh` excuses a repeated run. Here, one of its two records always survives.
   const incidents = logbook.pages().flatMap((page) => page.incidents);
   const repeats = incidents.filter(({ type }) => type === 'repeated run');
   assert.deepEqual(repeats, []);
@@ -94,19 +96,26 @@ async function killWaiter(fleet: Fleet, waiter: Page): Promise<void> {
   await fleet.logbook.until('a different instance holds the lock', () => {
     const { at, page } = fleet.logbook.lastGrants.get('invoice') ?? assert.fail();
     const progress = (now() - at) / invoiceMs;
-    return page !== waiter && progress > 0.25 && progress < 0.5;
+    return page !== waiter && progress > 0.1 && progress < 0.3;
   });
+  const grantedAt = waiter.grantedAt.get('invoice') ?? 0;
   await fleet.end(waiter, 'SIGKILL');
+  assert(!wasGranted(waiter, 'invoice', grantedAt), 'The kill was late, and hit the holder');
 }
 
-/** Each survivor gets its next turn long before the killed waiter's lease expires. */
+/** Each survivor gets the lock and a permit long before the killed waiter's lease expires. */
 async function requirePromptGrants({ logbook, times }: Fleet): Promise<void> {
   const killedAt = now();
   await logbook.until('both survivors get the lock', () => {
     return logbook.running().every((page) => wasGranted(page, 'invoice', killedAt));
   });
+  // By now, a dead waiter would have collected all permits that the survivors held.
+  const since = now();
+  await logbook.until('both survivors get a permit', () => {
+    return logbook.running().every((page) => gotPermit(page, since));
+  });
   const waitedMs = Math.round(now() - killedAt);
-  assert(waitedMs < times.lease / 2, `The killed waiter blocked the lock for ${waitedMs} ms`);
+  assert(waitedMs < times.lease / 2, `The killed waiter blocked the survivors for ${waitedMs} ms`);
 }
 
 /** Waits until each instance has had the lock and a permit, and all work has made progress. */
@@ -114,21 +123,24 @@ async function serves(logbook: Logbook): Promise<void> {
   const since = now();
   await logbook.until('each instance gets the lock and a permit', () => {
     const isServed = (page: Page): boolean =>
-      wasGranted(page, 'invoice', since) &&
-      permitNames.some((name) => wasGranted(page, name, since));
+      wasGranted(page, 'invoice', since) && gotPermit(page, since);
     return logbook.running().filter(isServed).length === 3;
   });
   const untilSome = (what: string, isTrue: (page: Page) => boolean): Promise<void> => {
     return logbook.until(what, () => logbook.running().some(isTrue));
   };
-  for (const name of [...permitNames, 'worker', ...schedules.map(({ job }) => job)]) {
+  for (const name of [...permitNames, 'worker']) {
     await untilSome(`"${name}" is held`, ({ heldAt }) => (heldAt.get(name) ?? 0) > since);
   }
-  for (const name of ['refresh', 'bill, attempt 2']) {
+  for (const name of ['refresh', 'report', 'bill, attempt 2']) {
     await untilSome(`"${name}" runs`, ({ runs }) => {
-      return runs.some(({ at, job }) => job === name && at > since);
+      return runs.some(({ at, job }) => job.startsWith(name) && at > since);
     });
   }
+}
+
+function gotPermit(page: Page, since: number): boolean {
+  return permitNames.some((name) => wasGranted(page, name, since));
 }
 
 function wasGranted({ grantedAt }: Page, name: string, since: number): boolean {
@@ -138,13 +150,19 @@ function wasGranted({ grantedAt }: Page, name: string, since: number): boolean {
 /** Requires that each run that has been due since `from` starts or is reported. */
 async function requireDueRuns(logbook: Logbook, from: number): Promise<string> {
   const to = Date.now();
-  await serves(logbook); // a job reports its skipped runs when it resumes
-  const runs = logbook.pages().flatMap((page) => page.runs);
+  const readRuns = () => logbook.pages().flatMap((page) => page.runs);
+  // A job reports its skipped runs when it resumes.
+  await logbook.until('every job runs again', () => {
+    const later = readRuns().filter(({ due }) => Number(due) > to);
+    return schedules.every(({ job }) => later.some((run) => run.job === job));
+  });
+  const runs = readRuns();
   const incidents = logbook.pages().flatMap((page) => page.incidents);
   const counts = { started: 0, reported: 0 };
   const lost: string[] = [];
-  for (const { job, intervalMs } of schedules) {
-    for (let due = Math.ceil(from / intervalMs) * intervalMs; due <= to; due += intervalMs) {
+  for (const { job, second, stepSeconds } of schedules) {
+    for (let due = Math.ceil(from / 1_000) * 1_000; due <= to; due += 1_000) {
+      if ((due / 1_000) % stepSeconds !== second) continue;
       if (runs.some((run) => run.job === job && run.due === due)) counts.started += 1;
       else if (incidents.some((it) => it.job === job && reports(it, due))) counts.reported += 1;
       else lost.push(`${job} at ${new Date(due).toISOString()}`);

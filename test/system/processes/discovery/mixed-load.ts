@@ -13,17 +13,35 @@ interface Recorder {
   repeat(pauseMs: number, call: () => Promise<void>): void;
 }
 
-/** A job with retries fails each first attempt. */
-export const schedules = [
-  { job: 'poll', intervalMs: 1_000, retries: 0 },
-  { job: 'report', intervalMs: 7_000, retries: 0 },
-  { job: 'bill', intervalMs: 5_000, retries: 10 },
-] as const;
+interface Schedule {
+  readonly job: string;
+  /** The job is due at this second of each minute, and then after every `stepSeconds`. */
+  readonly second: number;
+  readonly stepSeconds: number;
+  /** A job with retries fails each first attempt. */
+  readonly retries?: number;
+}
 
-/** The permits' names in the history. Each instance has enough callers to take all of them. */
+/**
+ * Ten default jobs take turns, so that a run is due every second. The warnings of a single job
+ * could not name every skipped run, because they are limited to one in 10 s.
+ */
+export const schedules: readonly Schedule[] = [
+  ...Array.from({ length: 10 }, (_, second) => ({
+    job: `report ${second}`,
+    second,
+    stepSeconds: 10,
+  })),
+  { job: 'bill', second: 0, stepSeconds: 5, retries: 10 },
+];
+
+/** The permits' names in the history. */
 export const permitNames: readonly string[] = Array.from({ length: 6 }, (_, slot) => {
   return permitName(slot);
 });
+
+/** Two instances fill the semaphore, but a killed one never holds all of its permits. */
+const permitCallers = 4;
 
 /** How long each instance holds the lock `invoice`, while the other instances wait for it. */
 export const invoiceMs = 700;
@@ -45,14 +63,14 @@ export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder):
 
   keepCalling(0, () => peer.withLock('invoice', (lock) => work(lock, invoiceMs)));
 
-  for (const { job, intervalMs, retries } of schedules) {
+  for (const { job, second, stepSeconds, retries } of schedules) {
     const runJob = async (run: ScheduledRun): Promise<void> => {
       const { attempt, due } = run;
       note({ type: 'run', job: attempt === 1 ? job : `${job}, attempt ${attempt}`, due: +due });
       await work(holdOf(job, run), 200);
-      if (retries > 0 && attempt === 1) throw new Error('deadlock detected');
+      if (retries !== undefined && attempt === 1) throw new Error('deadlock detected');
     };
-    peer.schedule(job, intervalMs, runJob, retries > 0 ? { retries } : {});
+    peer.schedule(job, `${second}/${stepSeconds} * * * * *`, runJob, { retries });
   }
 
   peer.singleton('worker', (signal, lock) => observe(lock, () => !signal.aborted), {
@@ -60,7 +78,7 @@ export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder):
   });
 
   keepCalling(500, async () => {
-    const due = Math.floor(Date.now() / 2_000);
+    const due = Math.floor(Date.now() / 2_000) * 2_000;
     let hasRun = false;
     const refresh = async (lock: Hold): Promise<void> => {
       await work(lock, 100);
@@ -72,7 +90,7 @@ export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder):
   });
 
   const semaphore = peer.semaphore('exports', permitNames.length);
-  for (const _ of permitNames) {
+  for (let caller = 0; caller < permitCallers; caller++) {
     keepCalling(0, () => {
       return semaphore.request((permit) => work(holdOf(permitName(permit.slot), permit), 300));
     });
