@@ -31,6 +31,7 @@ export interface PacingView {
   readonly knowsAddress: boolean;
   /** Whether only an operator can get this peer listed. */
   readonly isUnlistable: boolean;
+  readonly isUnlistedVoter: boolean;
 }
 
 export interface DueQueries {
@@ -63,7 +64,10 @@ function dueAmong(view: PacingView, contacts: readonly Contact[], isUrgent: bool
   const idle = contacts.filter(({ question }) => question === null);
   const wakeTimes = idle.map((contact) => nextQueryAt(view, contact));
   const ready = idle.filter((contact) => nextQueryAt(view, contact) <= now).sort(byUrgency);
-  let dials = freeDials(contacts, now, view.platform.slowDialsMax);
+  // An unlisted voter resigns unless it reaches its successor in time, so it must not wait for
+  // dials to dead addresses. A mesh has too few voters to overload a machine (rule 13.22).
+  const seeksSuccessor = view.isUnlistedVoter && view.own.hasQuorum;
+  let dials = seeksSuccessor ? Infinity : freeDials(contacts, now, view.platform.slowDialsMax);
   const due = ready.filter((contact) => {
     return (isUrgent && contact.result === null) || !needsDial(contact) || dials-- > 0;
   });

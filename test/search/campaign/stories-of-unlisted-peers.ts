@@ -269,6 +269,23 @@ async function removeAndRestoreLabel(run: DeployedRun, role: 'voter' | 'member')
   await run.pass(15);
 }
 
+/**
+ * The last pod of a scale-down loses its label while it is still dialing the removed pods. The API
+ * no longer lists them. Otherwise, they could hide a rival, and the voter would have to resign.
+ */
+async function removeLabelAfterScaleDown(run: DeployedRun): Promise<void> {
+  const { deployment } = run;
+  const node = run.pick('voter');
+  const others = deployment.instances.filter((it) => it !== node);
+  await Promise.all(others.map(({ id }) => deployment.remove(id)));
+  await run.pass(0, 3);
+  podOf(node).hasLabel = false;
+  deployment.add();
+  await run.pass(25);
+  checkVote(run, node);
+  await deployment.remove(node.id);
+}
+
 /** A rolling update offers votes to a member that does not know that it has lost its label. */
 async function updateBesideUnlistedMember(run: DeployedRun): Promise<void> {
   await run.warm(run.sim.random.pick([2, 4]));
@@ -421,6 +438,12 @@ export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = {
   'unlisted-healthy-voter-of-2': labelOf('voter', 2),
   'unlisted-healthy-voter-of-3': labelOf('voter', 3),
   'unlisted-healthy-voter-of-4': labelOf('voter', 4),
+  'unlisted-healthy-after-scale-down': {
+    ...healthyPods,
+    ...pods(0),
+    warm: 10,
+    play: removeLabelAfterScaleDown,
+  },
   'unlisted-healthy-member-of-2': labelOf('member', 2),
   'unlisted-healthy-member-of-4': labelOf('member', 4),
   'unlisted-healthy-member-in-update': { ...healthyPods, play: updateBesideUnlistedMember },
