@@ -123,7 +123,9 @@ class Rollout {
   async run(back: Start): Promise<void> {
     const mesh = this.#mesh;
     for (const name of mesh.names) await this.#work(name);
-    await this.#measure('the upgrade', () => this.#replaceAll(today));
+    // The old peers drain, as the upgrade guide requires. One that closes during a run releases the
+    // occurrence's lock, and a different old peer repeats the run (rule 15.8).
+    await this.#measure('the upgrade', () => this.#replaceAll(today, lease));
     await this.#keep();
     for (const stage of stages) {
       await this.#measure(stage.name, () => {
@@ -141,8 +143,8 @@ class Rollout {
   }
 
   /** Gives each process another library, and the first options. */
-  async #replaceAll(start: Start): Promise<void> {
-    for (const name of this.#mesh.names) await this.#restart(name, start);
+  async #replaceAll(start: Start, drainMs = 0): Promise<void> {
+    for (const name of this.#mesh.names) await this.#restart(name, start, drainMs);
     await this.#requireInForce(first);
   }
 
@@ -178,8 +180,8 @@ class Rollout {
     mesh.record.incidents.length = 0;
   }
 
-  async #restart(name: string, start: Start): Promise<void> {
-    if (this.#running.has(name)) await this.#mesh.close(name);
+  async #restart(name: string, start: Start, drainMs = 0): Promise<void> {
+    if (this.#running.has(name)) await this.#mesh.close(name, drainMs);
     this.#running.add(name);
     await this.#mesh.start(name, start);
     await this.#work(name);
