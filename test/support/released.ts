@@ -47,6 +47,7 @@ export const releases: readonly Release[] = [
   { commit: '29054ce6', ...usual }, // 0.4.0
   { commit: 'b91cc7a3', ...usual }, // 0.5.0
   { commit: '84790533', ...usual }, // 0.6.0
+  { commit: '4acbe076', ...usual }, // 0.7.0
 ];
 
 /** The first release with each feature. All later releases have it too. */

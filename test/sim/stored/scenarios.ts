@@ -57,6 +57,7 @@ export async function recordFixedVoters(
     return read('a').includes('"type":"peeked"');
   });
   await retryJob(a);
+  await timeOutOnSemaphore(b, m);
 
   await c.close();
   const restarted = await start('c');
@@ -81,6 +82,15 @@ async function takeLocks(peer: Lockmesh.Peer): Promise<void> {
   await peer.semaphore('pool', 2).request(() => {});
   const { signal } = await peer.acquire('brief', { maxHold: 200 });
   await until('maxHold has expired', () => signal.aborted);
+}
+
+/** A semaphore call refreshes the voters' replies before it times out (rule 5.12). */
+async function timeOutOnSemaphore(holder: Lockmesh.Peer, waiter: Lockmesh.Peer): Promise<void> {
+  const full = holder.semaphore('full', 2);
+  const permits = [await full.acquire(), await full.acquire()];
+  const waiting = waiter.semaphore('full', 2).acquire({ timeout: 600 });
+  await assert.rejects(waiting, { code: 'ERR_LOCK_TIMEOUT' });
+  for (const permit of permits) await permit.release();
 }
 
 async function retryJob(peer: Lockmesh.Peer): Promise<void> {

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test, vi } from 'vitest';
 import { DurableState } from '../../../src/peer/driver/durable-state.ts';
+import { parseLines } from '../../../src/peer/jobs/schedules/shutdown-note-format.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { coreVersion } from '../../../src/protocol/wire/version.ts';
 import * as sim from '../../../src/sim/index.ts';
@@ -194,6 +195,37 @@ const releases = [
     ],
     hasSavedRuns: true,
   },
+  {
+    commit: '4acbe076',
+    format: 3,
+    grants: 14,
+    state: {
+      incarnation: 388749901416474,
+      mark: 388749928247380,
+      kept: {
+        state: {
+          configuration: { leaseMs: 2000, members: true, voters: ['a', 'b', 'c'] },
+        },
+      },
+    },
+    more: [
+      {
+        name: 'folder',
+        grants: 5,
+        holders: 'vm-3090486379vm-49e5fe6f3evm-9aee563264vm-49e5fe6f3e',
+        processes: [
+          'vm-3090486379',
+          'vm-3090486379#2',
+          'vm-49e5fe6f3e',
+          'vm-49e5fe6f3e#2',
+          'vm-49e5fe6f3e#3',
+          'vm-9aee563264',
+          'vm-9aee563264#2',
+        ],
+      },
+    ],
+    hasSavedRuns: true,
+  },
 ];
 
 function recordsByPlace(text: string): Record<string, unknown> {
@@ -295,6 +327,7 @@ test.each([
   ['folder', 'ff235ef4', 'peer-ended'],
   ['folder', 'ff235ef4', 'open'],
   ['folder', '29054ce6', 'renew'],
+  ['peers', '4acbe076', 'refresh'],
 ])('the trace of %s that %s stored has the input %s', (name, commit, input) => {
   const bytes = readFileSync(new URL(`${commit}/${name}.ndjson.gz`, import.meta.url));
   const trace = sim.readTrace(String(gunzipSync(bytes)));
@@ -316,6 +349,14 @@ test.each([
 ])('the file %s that b91cc7a3 stored contains %s', (name, text) => {
   const bytes = readFileSync(new URL(`b91cc7a3/${name}`, import.meta.url));
   expect(String(gunzipSync(bytes))).toContain(text);
+});
+
+test('the shutdown note that 4acbe076 stored lists its last run', () => {
+  const notes = new URL('4acbe076/succeeded-runs/notes/', import.meta.url);
+  const [name = ''] = readdirSync(notes);
+  const lines = readFileSync(new URL(name, notes), 'utf8').trim().split('\n');
+  const note = parseLines(lines, 'lockmesh');
+  expect([...(note?.jobs.values() ?? [])]).toMatchObject([{ started: storedDue }]);
 });
 
 const savingReleases = releases.filter(({ hasSavedRuns }) => hasSavedRuns);
