@@ -127,7 +127,12 @@ export class DailyService {
   async reload(stopAt: number, scheduleAt: number): Promise<void> {
     await this.until(stopAt);
     for (const job of this.#schedules.values()) await job.stop();
-    await this.until(scheduleAt);
+    await this.scheduleAt(scheduleAt);
+  }
+
+  /** Schedules the jobs on the running instance `a`. */
+  async scheduleAt(time: number): Promise<void> {
+    await this.until(time);
     await this.sim.node('a').run((process) => this.schedule(process));
   }
 

@@ -101,6 +101,16 @@ function meshInBetween(how: 'crash' | 'stop'): Story {
   };
 }
 
+/** The mesh forms before the due time, and the application schedules its job after it. */
+async function slowStartup(service: DailyService): Promise<void> {
+  service.withoutJobs = service.nodes();
+  await downtime('crash', -35, -34)(service);
+  await service.until(0);
+  ok(service.sim.node('a').peer.health().ready, 'The mesh has not formed');
+  service.withoutJobs = [];
+  await service.scheduleAt(30);
+}
+
 const lateRuns: Cases = {
   'a run starts after a graceful restart': starts(restart),
   'a first run starts after a graceful restart': starts(restart, first),
@@ -120,9 +130,9 @@ const lateRuns: Cases = {
   }),
   'a new job does not start for an earlier due time': isQuiet(
     async (service) => {
-      await service.until(5);
+      await service.until(605);
       const { peer } = service.sim.node('a');
-      peer.schedule('new', '0 3 * * *', () => Promise.reject(new Error('The job has started')));
+      peer.schedule('new', '10 3 * * *', () => Promise.reject(new Error('The job has started')));
     },
     { jobs: [] },
   ),
@@ -170,6 +180,9 @@ const reports: Cases = {
   'a first run may be missed after a crash': mayBeMissed(crash, { ...first, ...retrying }),
   'a run may be missed after all pods restart': mayBeMissed(restart, pods),
   'a run may be missed after all fixed voters restart': mayBeMissed(restart, fixed),
+  'a run may be missed during the startup of all pods': mayBeMissed(slowStartup, pods),
+  'a run may be missed during the startup of all fixed voters': mayBeMissed(slowStartup, fixed),
+  'a first run may be missed during the startup after a crash': mayBeMissed(slowStartup, first),
   'three pods list twelve jobs in one warning': mayBeMissed(restart, {
     ...pods,
     jobs: [...'abcdefghijkl'],

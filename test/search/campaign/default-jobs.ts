@@ -51,6 +51,8 @@ export class DefaultJobs {
   readonly #schedules = new Map<Schedule, SimProcess>();
   /** The ids of the instances that schedule nothing. */
   readonly #idle = new Set<string>();
+  /** The processes that run their startup code, such as migrations, and have no schedules yet. */
+  readonly #starting = new Set<SimProcess>();
   #due = 0;
   /** The peer that gives the jobs their earlier run, with `job.run()`. */
   #firstPeer: SimProcess['peer'] | undefined;
@@ -71,11 +73,20 @@ export class DefaultJobs {
     for (const { id } of others) if (sim.random.chance(idleShare)) this.#idle.add(id);
     this.#due = Math.ceil(this.#wall / 1_000) * 1_000 + 45_000;
     this.#firstPeer = first?.peer;
+    let startupMsMax = 0;
     deployment.run(async (process) => {
+      if (startupMsMax > 0) await this.#startUp(process, startupMsMax * process.random());
       if (this.#idle.has(process.id) || process.signal.aborted) return;
       await Promise.all(this.#jobs.map((job) => this.#schedule(process, job)));
     });
     await this.#run.pass(5);
+    startupMsMax = sim.random.pick([0, 0, minuteMs]);
+  }
+
+  async #startUp(process: SimProcess, ms: number): Promise<void> {
+    this.#starting.add(process);
+    await process.peer.ready().then(() => process.sleep(ms), ignoreClose);
+    this.#starting.delete(process);
   }
 
   areScheduledOn({ id }: SimNode): boolean {
@@ -98,6 +109,7 @@ export class DefaultJobs {
   async check(incident: Incident): Promise<void> {
     const { deployment, sim } = this.#run;
     await this.#run.until(() => deployment.instances.every(isReady), 120);
+    await this.#run.until(() => ![...this.#starting].some((it) => isAlive(sim, it)), 120);
     await this.at(0);
     const readyAt = Math.max(this.#due, this.#wall);
     // Across hosts, the locks of a crashed instance must expire first.
@@ -178,3 +190,5 @@ export class DefaultJobs {
     this.#run.check(`schedule-${check}`, isTrue, `Job ${job.name}: ${message}`);
   }
 }
+
+function ignoreClose(): void {}

@@ -16,6 +16,12 @@ const drain = 5_000;
 export const storiesOfDueRuns: Readonly<Record<string, DeployedStory>> = {
   'schedule-due-in-a-restart': acrossHosts('a run was reported without history', restart),
   'schedule-due-in-a-restart-on-one-host': onOneHost('a first run started late', restart),
+  // The mesh forms before the due time, but a slow startup can outlast it.
+  'schedule-due-in-a-startup': acrossHosts('a run was reported without history', async (run) => {
+    await stopAll(run);
+    await start(run);
+    return 'lost-history';
+  }),
   'schedule-due-in-a-roll': acrossHosts('a first run started late', roll),
   'schedule-due-in-a-roll-on-one-host': onOneHost('a first run started late', roll),
   'schedule-due-in-a-crash': acrossHosts('a run was reported without history', crash),

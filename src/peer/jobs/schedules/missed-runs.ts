@@ -101,7 +101,7 @@ export class MissedRuns {
     return { run: last, againMs: Infinity };
   }
 
-  /** Returns whether a job without any history was due just before a cold start. */
+  /** Returns whether a job without any history was due around a cold start. */
   #isDoubtful({ due, next }: Span, calledAt: number): boolean {
     // A frequent job is due before every start, and soon runs again.
     if (calledAt - due >= graceMs || next - due <= graceMs) return false;

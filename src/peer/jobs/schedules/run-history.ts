@@ -3,6 +3,7 @@
 import type { BootstrappedMesh } from '../../../protocol/discovery/report.ts';
 import type { PeerContext } from '../../driver/peer-context.ts';
 import { listedName } from '../records/record-names.ts';
+import { graceMs } from './next-step.ts';
 import { ShutdownNote } from './shutdown-note.ts';
 import type { NoteContent } from './shutdown-note-format.ts';
 
@@ -41,8 +42,9 @@ export class RunHistory {
   /** Returns whether a cold start may have erased the history of this due time. */
   mayHaveForgotten(due: number): boolean {
     const { discovery, isAlone } = this.#context.options;
-    if (discovery === null) return !isAlone && due < this.#startedAt;
-    return due <= this.#completeSince(this.note?.content ?? null);
+    // Later due times are unknown too, until the application has started up and scheduled its jobs.
+    if (discovery === null) return !isAlone && due < this.#startedAt + graceMs;
+    return due <= (this.note?.content?.since ?? this.#formedAt + graceMs);
   }
 
   /** Passes the history on to the next mesh, if this peer is one of the last voters on its host. */
