@@ -146,6 +146,10 @@ const reports: Cases = {
     downtime('stop', -5, 605),
     first,
   ),
+  'a run is reported if an earlier one has been missed for ten minutes': isReported(
+    downtime('stop', -25, 586),
+    { when: '0,45 0,59 2,3 * * *' },
+  ),
   'a run is reported with catchUp: 0': isReported(restart, { options: { catchUp: 0 } }),
   'a run is reported after job.stop()': isReported((it) => it.reload(-5, 5)),
   'a second reload does not start a skipped run': isReported(

@@ -119,7 +119,8 @@ export class DefaultJobs {
       for (let due = this.#due; due <= readyAt; due += job.periodMs) {
         this.#requireReport(job, due, incident);
         const isLatest = due + job.periodMs > readyAt + promptMs;
-        const isOwed = isLatest && job.catchUp !== 0 && readyAt - due < graceMs;
+        // The ten minutes count from the first missed run (rule 15.29).
+        const isOwed = isLatest && job.catchUp !== 0 && readyAt - this.#due < graceMs;
         if (incident === 'graceful' && isOwed)
           this.#check('done', job.runs.hasStarted(due), job, `${due} has not started`);
       }

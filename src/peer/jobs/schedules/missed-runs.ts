@@ -59,9 +59,11 @@ export class MissedRuns {
   }
 
   /** Returns whether the run was expected, and has provably not started (rule 15.29). */
-  isOwed(last: LastRun | null, due: number): boolean {
+  isOwed({ calledAt }: StepContext, last: LastRun | null, due: number): boolean {
     const { name, stoppedAt } = this.#job;
     if (due >= stoppedAt || due < this.#firstUnaccounted(last)) return false;
+    // A job that has been missing runs for longer than a deploy takes may have run elsewhere.
+    if (calledAt - this.#firstMissed(last, due) >= graceMs) return false;
     return this.#context.history.covers(name, due);
   }
 

@@ -93,7 +93,7 @@ export class ScheduleRunner {
       prefersOthers: this.#prefersOthers(last),
       isManual: manual !== null,
       isUnsaved: this.#record.file?.saved?.end === null,
-      isOwed: due <= calledAt && this.#missed.isOwed(last, due),
+      isOwed: due <= calledAt && this.#missed.isOwed(stepContext, last, due),
     });
     switch (step.type) {
       case 'backoff':
