@@ -10,13 +10,16 @@ import type { Runtime, Timer } from '../runtime/runtime.ts';
 import type { OwnCertificate } from '../runtime/transport.ts';
 
 const dayMs = 86_400_000;
-const noticeMsMax = 14 * dayMs;
+const noticeMs = 14 * dayMs;
+
+/** A certificate with a shorter lifetime is almost certainly renewed automatically. */
+const shortLifetimeMs = 84 * dayMs;
 
 /**
- * The final part of its lifetime in which a short-lived certificate counts as expiring. Automatic
- * renewal usually starts when a third or a half remains, so this leaves time for retries.
+ * The final part of its lifetime in which a short-lived certificate counts as expiring. Most tools
+ * renew when a third or a half remains, but Vault Agent may wait until 7% remains.
  */
-const noticeFraction = 1 / 6;
+const noticeFraction = 1 / 16;
 
 /** The peer polls, because neither a shared server's renewal nor a clock change has an event. */
 const checkIntervalMs = 60_000;
@@ -24,8 +27,9 @@ const checkIntervalMs = 60_000;
 /** Returns the first certificate to expire among those whose renewal is overdue. */
 export function expiringCertificateOf(runtime: Runtime): OwnCertificate | undefined {
   const overdue = runtime.transport.certificates?.list().filter(({ issuedAt, expiresAt }) => {
-    const noticeMs = Math.min(noticeMsMax, (expiresAt - issuedAt) * noticeFraction);
-    return expiresAt - runtime.wall() <= noticeMs;
+    const lifetimeMs = expiresAt - issuedAt;
+    const leftMsMin = lifetimeMs < shortLifetimeMs ? lifetimeMs * noticeFraction : noticeMs;
+    return expiresAt - runtime.wall() <= leftMsMin;
   });
   return overdue?.sort((one, other) => one.expiresAt - other.expiresAt)[0];
 }

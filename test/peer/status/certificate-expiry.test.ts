@@ -77,9 +77,13 @@ test.each([
   [1, 0.5],
   [24, 0.67],
   [24, 0.8],
+  [24, 0.93],
   [160, 0.67],
+  [30 * 24, 0.93],
   [45 * 24, 0.67],
+  [83 * 24, 0.93],
   [90 * 24, 0.67],
+  [365 * 24, 0.93],
 ])('a %d h certificate warns only if its renewal after %d of that fails', async (hours, part) => {
   const lifetime = hours * hour;
   const issueAt = (ms: number) => issueCertificate({ from: start + ms, to: start + ms + lifetime });
@@ -88,7 +92,7 @@ test.each([
     expect(await warningsAt(renewal * part * lifetime)).toEqual([]);
     peer.setSecureContext(issueAt(renewal * part * lifetime).tls);
   }
-  expect(await warningsAt((3 * part + 0.85) * lifetime)).toEqual(one('expires at'));
+  expect(await warningsAt((3 * part + 0.97) * lifetime)).toEqual(one('expires at'));
 });
 
 test('only TLS adds a timer, which keeps no process alive and stops on close', async () => {
