@@ -151,6 +151,8 @@ export class Grant implements HeldByCaller {
   /** The semaphore's number of permits, or `null` if this lock is not a permit. */
   readonly permits: number | null;
   readonly isJobLock: boolean;
+  /** Whether a job or an election holds the lock, so that other instances routinely wait for it. */
+  readonly expectsWaiters: boolean;
   resources: readonly Resource[];
   state: 'held' | 'released' | LockEnd = 'held';
   /** The monotonic time at which `maxHold` expires. Set only if the core does not enforce it. */
@@ -196,6 +198,7 @@ export class Grant implements HeldByCaller {
     this.names = request.shownAs === undefined ? namesOf(resources) : [request.shownAs];
     this.permits = request.semaphore?.permits ?? null;
     this.isJobLock = request.shownAs !== undefined;
+    this.expectsWaiters = this.isJobLock || request.isBackground === true;
     this.resources = resources;
     const lock = new HeldLock(this);
     this.lock = () => lock;

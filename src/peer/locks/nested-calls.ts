@@ -33,9 +33,10 @@ export function watchNested(
   const { isAny, resources } = request;
   const names = resources.map(({ name }) => name);
   const suspects = locks.filter((grant) => {
-    // Only election candidates wait for a leader's lock, and they hold no locks.
+    // Waiters for the lock of a job or a leader are no sign of a deadlock, and the work cannot
+    // release that lock (rule 15.33).
     return (
-      (isAny && !grant.isLeaderLock) || grant.resources.some(({ name }) => names.includes(name))
+      (isAny && !grant.expectsWaiters) || grant.resources.some(({ name }) => names.includes(name))
     );
   });
   if (suspects.length === 0) return;

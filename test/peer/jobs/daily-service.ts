@@ -17,6 +17,8 @@ export interface Setting {
   readonly isNew?: boolean;
   /** The duration of each job's attempts, in seconds. The default is 2. */
   readonly takes?: Readonly<Record<string, number>>;
+  /** The size of a semaphore that the jobs share. */
+  readonly permits?: number;
   /** The job that crashes its process instead of finishing. */
   readonly crashing?: string;
 }
@@ -27,6 +29,8 @@ interface Attempt {
   readonly at: number;
   hasFinished: boolean;
 }
+
+const warningTypes = ['job-skipped', 'job-failed', 'reentrant'];
 
 const warningLabels = [
   ['reported', /has no record of the run/],
@@ -72,7 +76,7 @@ export class DailyService {
     await this.#injectDiskFaults();
     const program = (process: SimProcess): void => {
       process.peer.on('warning', (warning) => {
-        if (['job-skipped', 'job-failed'].includes(warning.type)) this.warnings.push(warning);
+        if (warningTypes.includes(warning.type)) this.warnings.push(warning);
       });
       this.schedule(process);
     };
@@ -83,7 +87,8 @@ export class DailyService {
   }
 
   schedule({ peer, request, sleep }: SimProcess): void {
-    const { crashing, jobs = ['invoices'], options, takes, when = '0 3 * * *' } = this.#setting;
+    const { crashing, options, permits, takes } = this.#setting;
+    const { jobs = ['invoices'], when = '0 3 * * *' } = this.#setting;
     const node = this.nodes().find((each) => each.isUp && each.peer === peer);
     if (node === undefined || this.withoutJobs.includes(node)) return;
     for (const job of jobs) {
@@ -91,7 +96,8 @@ export class DailyService {
         if (+run.due !== due) return;
         const attempt = { job, attempt: run.attempt, at: this.now, hasFinished: false };
         this.attempts.push(attempt);
-        await sleep(1_000 * (takes?.[job] ?? 2), { signal: run.signal });
+        const take = () => sleep(1_000 * (takes?.[job] ?? 2), { signal: run.signal });
+        await (permits ? peer.semaphore('pool', permits).request(take) : take());
         if (job === crashing) await request(() => node.crash());
         else attempt.hasFinished = true;
       };

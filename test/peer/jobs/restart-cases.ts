@@ -349,12 +349,20 @@ const crashRetries: Cases = {
   }),
 };
 
+const permits: Cases = {
+  'jobs that wait for a permit cause no warning': expecting('started', 'started', 'started')(
+    (service) => service.until(0),
+    { ...three, ...first, jobs: ['x', 'y', 'z'], permits: 2 },
+  ),
+};
+
 export const restartCases: Cases = {
   ...lateRuns,
   ...reports,
   ...lostRecords,
   ...notes,
   ...crashRetries,
+  ...permits,
 };
 
 /** Runs one case for the mutation runner. */

@@ -209,4 +209,25 @@ describe('callers that take a permit and a lock in opposite orders', () => {
     await world.advance(30_000);
     expect(warnings).toEqual([]);
   });
+
+  test.each([
+    ['a schedule', (peer, work) => peer.schedule('job', 60_000, work)],
+    ['runOnce', (peer, work) => errorOf(peer.runOnce('job', work))],
+    ['a singleton', (peer, work) => errorOf(peer.singleton('job', work, { per: 'fire' })())],
+    ['a worker', (peer, work) => peer.singleton('job', work, { per: 'always' })],
+  ])('get no warning in %s, for which all instances wait', async (_, start) => {
+    const { world, a, peers } = await meshOfThree();
+    const warnings = peers.map(warningsOf);
+    await world.run(Promise.all([1, 2].map(() => a.semaphore('pool', 2).acquire())));
+    let waiting = 0;
+    for (const peer of peers) {
+      start(peer, () => {
+        waiting += 1;
+        return peer.semaphore('pool', 2).request(() => {});
+      });
+    }
+    await world.advance(65_000);
+    expect(waiting).toBe(1);
+    expect(warnings.flat().filter(({ type }) => type === 'reentrant')).toEqual([]);
+  });
 });
