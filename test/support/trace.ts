@@ -23,7 +23,8 @@
  *     a release 1 · a downgrade 1   release (or cancel) claim 1, or make its lock shared
  *     a heed 1                      asks to be notified when the lock becomes contended
  *     a holds 1                     prints how long claim 1 stays valid
- *     a read 1 x · a write 1 x VALUE [keep=60000] [history]      access record x under claim 1
+ *     a read 1 x [advisory]                                      read record x under claim 1
+ *     a write 1 x VALUE [keep=60000] [history]                   write it
  *     a peek 1 x                    checks whether the voters have a newer version of record x
  *     a observe x · a unobserve x   start or stop watching election x
  *     a look 1 [x]                  queries the voters' entries, for one name or for all
@@ -263,6 +264,7 @@ class Player {
           type: 'read',
           claim: claimId(Number(rest[0])),
           name: rest[1] ?? '',
+          ...(rest[2] === 'advisory' && { isAdvisory: true }),
         });
         return true;
       case 'peek':

@@ -99,6 +99,11 @@ export interface ReadRecord {
   readonly type: 'read';
   readonly claim: ClaimId;
   readonly name: string;
+  /**
+   * Whether the claim's lock is not the one that guards the record. The read then has no effect on
+   * the voters, and may return a write that is still in progress (rule 14.14).
+   */
+  readonly isAdvisory?: true | undefined;
 }
 
 /** Writes a record with a held claim's token. The node responds as it does to `read`. */

@@ -48,6 +48,7 @@ export interface RequestSnapshot {
   record: StoredRecord | null;
   answers: readonly CountedAnswer[];
   hasOldPeer: boolean;
+  readonly isAdvisory?: true;
 }
 
 interface Request extends Omit<RequestSnapshot, 'record'> {
@@ -84,7 +85,8 @@ export class Requests {
     this.drop(claim);
     // Shared readers must not make each other stale, so they request no promise (rule 14.3).
     const isShared = call.type === 'read' && !held.resources.some(isExclusive);
-    const token = isShared ? noStamp : grantedToken(held.round);
+    const isAdvisory = call.type === 'read' && call.isAdvisory;
+    const token = isShared || isAdvisory ? noStamp : grantedToken(held.round);
     const own = call.type === 'read' && table.get(name)?.record;
     const record = own ? toDatedRecord(own, context.at.now) : null;
     const request: Request = {
@@ -96,6 +98,7 @@ export class Requests {
       number: 0,
       answers: [],
       hasOldPeer: false,
+      ...(isAdvisory && { isAdvisory }),
     };
     this.#byClaim.set(claim, request);
     if (call.type === 'read') return this.#start(request);
@@ -199,6 +202,8 @@ export class Requests {
       return;
     }
     if (phase === 'write' || record === null) return this.#finish(request, 'ok');
+    // A write-back could overtake a write by the holder of the record's lock (rule 14.14).
+    if (request.isAdvisory) return this.#finish(request, 'ok');
     const latest = counted.filter(({ version }) => compareVersions(version, record) === 0);
     if (this.#isQuorum(groups, latest)) this.#finish(request, 'ok');
     else if (record.token > token) this.#finish(request, 'stale');
@@ -242,7 +247,7 @@ export class Requests {
     this.drop(claim);
     const record =
       outcome === 'ok' && request.record ? toStoredRecord(request.record, context.at.now) : null;
-    if (record !== null) table.learn(name, record);
+    if (record !== null && !request.isAdvisory) table.learn(name, record);
     const hasOldPeer = request.hasOldPeer || version2Peers.mayHoldLocks;
     context.emit({ type: 'recorded', claim, outcome, record, hasOldPeer });
   }

@@ -36,6 +36,7 @@ interface Request {
   readonly since: number;
   /** Snapshot of the register at the start of the request. */
   readonly before: Readonly<Register>;
+  readonly isAdvisory: boolean;
 }
 
 /** A READ or WRITE that a voter received at the time `at` on its monotonic clock. */
@@ -71,7 +72,9 @@ export class Records extends Checker {
     this.#registers.set(name, register);
     const claim = heldClaim(core, call.claim);
     if (!claim?.grant) return;
-    this.#requests.set(claim, { name, since: this.#losses.now, before: { ...register } });
+    const isAdvisory = call.type === 'read' && call.isAdvisory === true;
+    const since = this.#losses.now;
+    this.#requests.set(claim, { name, since, before: { ...register }, isAdvisory });
     if (call.type === 'read') return;
     const keepUs = 1_000 * call.keepMs * (1 - core.mesh.configuration.maxClockDrift);
     const keptUntilUs = this.model.world.kernel.nowUs + keepUs;
@@ -99,6 +102,8 @@ export class Records extends Checker {
       const got = record === null ? 'no record' : `an outdated record (token ${record.token})`;
       this.#onMissed(core, before, `${describeCore(core)} got ${got} for ${name}`);
     }
+    // The result of an advisory read may not have reached a quorum (rule 14.14).
+    if (request.isAdvisory) return;
     // A later holder has already written a newer record.
     if (register.safe && register.safe !== before.safe && isBefore(record, register.safe)) return;
     register.safe = null;

@@ -20,8 +20,9 @@ const slotsMax = 4;
 export function describeRecordCall(call: RecordCall, show: Show): string {
   if (call.type === 'inherit') return `inherit ${describeSlots(call.slots, show)}`;
   if (call.type === 'peek') return `peek ${call.peek} ${call.name}`;
-  const keep = call.type === 'write' ? ` keep=${call.keepMs}` : '';
-  return `${call.type} claim=${call.claim} ${call.name}${keep}`;
+  const request = `${call.type} claim=${call.claim} ${call.name}`;
+  if (call.type === 'write') return `${request} keep=${call.keepMs}`;
+  return call.isAdvisory ? `${request} advisory` : request;
 }
 
 export function describeRecordMessage(message: RecordMessage, show: Show): string {

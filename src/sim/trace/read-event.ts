@@ -126,7 +126,7 @@ const input = union<Input, 'type'>('input', 'type', {
   observe: { name, floor: stamp },
   unobserve: { name },
   propose: { configuration },
-  read: { claim, name },
+  read: { claim, name, isAdvisory: (value) => value === true || undefined },
   write: { claim, name, ...content },
   peek: { peek: whole(), name },
   inherit: { slots: list(object<RecordSlot>({ name, promised: stamp, record })) },

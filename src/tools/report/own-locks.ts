@@ -13,10 +13,11 @@ const deciding: Purpose = {
   sentence: 'A job holds this lock briefly to check whether an occurrence has already run.',
 };
 
-/** The purpose of each kind of lock. The records `last` and `next` have no lock of their own. */
-const purposes: Readonly<Record<Exclude<RecordKind, 'last' | 'next'>, Purpose>> = {
+/** The purpose of each kind of lock. The record `last` has no lock of its own. */
+const purposes: Readonly<Record<Exclude<RecordKind, 'last'>, Purpose>> = {
   job: deciding,
   fire: deciding,
+  next: deciding,
   run: {
     note: 'running a job',
     sentence: 'A peer holds this lock while it runs a job.',

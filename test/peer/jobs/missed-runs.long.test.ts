@@ -48,15 +48,18 @@ test("startup code gets a default job's lock as soon as the peer is ready", asyn
 test.each([
   [3, []],
   [4, ['job-late']],
-])('%i errors in the first step of a default job cause the warnings %j', async (count, types) => {
-  const read = vi.spyOn(RecordAccess.prototype, 'read');
-  onTestFinished(() => read.mockRestore());
-  for (let error = 0; error < count; error++) read.mockRejectedValueOnce(new Error('maxHold'));
-  const mesh = await onePeer();
-  const { warnings } = scheduleOn(mesh, hour);
-  await mesh.world.advance(8_000);
-  expect(warnings().map(({ type }) => type)).toEqual(types);
-});
+])(
+  '%i errors in the startup check of a default job cause the warnings %j',
+  async (count, types) => {
+    const read = vi.spyOn(RecordAccess.prototype, 'preview');
+    onTestFinished(() => read.mockRestore());
+    for (let error = 0; error < count; error++) read.mockRejectedValueOnce(new Error('no quorum'));
+    const mesh = await onePeer();
+    const { warnings } = scheduleOn(mesh, hour);
+    await mesh.world.advance(8_000);
+    expect(warnings().map(({ type }) => type)).toEqual(types);
+  },
+);
 
 const socketIn = (parent: string) => join(parent, '0123456789.sock');
 

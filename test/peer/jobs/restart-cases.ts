@@ -349,11 +349,59 @@ const crashRetries: Cases = {
   }),
 };
 
-const permits: Cases = {
-  'jobs that wait for a permit cause no warning': expecting('started', 'started', 'started')(
-    (service) => service.until(0),
-    { ...three, ...first, jobs: ['x', 'y', 'z'], permits: 2 },
+/** Checks that no schedule requests the job's lock until `time`, so that any try would get it. */
+async function requireFreeLock(service: DailyService, time: number): Promise<void> {
+  await service.sim.node('a').run(async ({ peer, sleep }) => {
+    await peer.ready();
+    const lock = await peer.tryAcquire('invoices');
+    ok(lock, "A schedule holds the job's lock");
+    const { contended } = lock;
+    await sleep(1_000 * (time - service.now));
+    ok(!contended.aborted, "A schedule has requested the job's lock");
+    await lock.release();
+  });
+}
+
+/** Restarts each instance while no run is due. */
+async function idleRestarts(service: DailyService): Promise<void> {
+  await service.start(-39, 'a');
+  const others = service.start(-38, 'b').then(() => service.start(-24, 'c'));
+  await Promise.all([requireFreeLock(service, -10), others]);
+}
+
+const startupCode: Cases = {
+  'startup code gets the lock of a job on one host': starts(idleRestarts, three),
+  'startup code gets the lock of a job across hosts': starts(idleRestarts, pods),
+  'startup code gets the lock of a new job': starts(idleRestarts, { ...three, ...first }),
+  'startup code gets the lock of a job with retries': starts(idleRestarts, {
+    ...three,
+    ...first,
+    ...retrying,
+  }),
+  'startup code gets the lock before a missed run is reported': isReported(
+    inOrder(crash, (it) => requireFreeLock(it, 14)),
   ),
+  'startup code gets the lock before a crashed run is logged': expecting(
+    'started',
+    'job-failed',
+  )(inOrder(downtime('crash', 1, 5), (it) => requireFreeLock(it, 14))),
+  'a new instance does not report a first run that waits for a pause': starts(
+    async (service) => {
+      const pause = await service.sim.node('a').peer.acquire('invoices');
+      await service.start(605, 'b');
+      await service.until(640);
+      await pause.release();
+    },
+    { ...three, ...first },
+  ),
+};
+
+const permits: Cases = {
+  'jobs that wait for a permit cause no warning': expecting(
+    'started',
+    'started',
+    'started',
+  )((service) => service.until(0), { ...three, ...first, jobs: ['x', 'y', 'z'], permits: 2 }),
 };
 
 export const restartCases: Cases = {
@@ -362,6 +410,7 @@ export const restartCases: Cases = {
   ...lostRecords,
   ...notes,
   ...crashRetries,
+  ...startupCode,
   ...permits,
 };
 

@@ -162,6 +162,12 @@ export class RecordAccess {
     return this.#request(lock, { type: 'read', claim: lock.grant.claim, name }, { signal });
   }
 
+  /** Reads a record without disturbing the holder of its lock (rule 14.14). Throws like `read`. */
+  preview(lock: HeldLock, name: string, signal: AbortSignal): Promise<Recorded> {
+    const { claim } = lock.grant;
+    return this.#request(lock, { type: 'read', claim, name, isAdvisory: true }, { signal });
+  }
+
   /**
    * @returns a result with the outcome `ok` or `old-voters`
    * @throws the error that ended the lock, `NoQuorumError` or `OverloadedError`

@@ -7,7 +7,8 @@ import { nameBytesMax } from '../../../protocol/model/resources.ts';
  * - `job`: a job's recent runs, and the lock under which a call reads them.
  * - `fire`: the same, for one occurrence with a string ID.
  * - `last`: a job's last run (rule 15.7).
- * - `next`: the due time of a schedule that has never run (rule 15.29).
+ * - `next`: the due time of a schedule that has never run (rule 15.29), and the lock of a new
+ *   schedule's startup check (rule 15.34).
  * - `run`: the lock that a peer holds while it runs untimed occurrences, or one string ID
  *   (rule 15.2). This kind is also used for the lock of a single run with `maxHold`.
  * - `running`: the job-wide lock of a job with `overlap: false`.

@@ -2,7 +2,7 @@
  * Runs the loop of one schedule on one instance. At a due time, every instance waits for the lock
  * named after the job, so runs never overlap, and a waiter takes over after a crash (rule 15.12).
  *
- *     sleep ─▶ lock ─▶ one step of `ScheduleRunner` ─▶ unlock ─▶ sleep …
+ *     `StartupCheck` ─▶ sleep ─▶ lock ─▶ one step of `ScheduleRunner` ─▶ unlock ─▶ sleep …
  */
 
 import type { RunnableSchedule } from '../../api/schedule.ts';
@@ -15,12 +15,15 @@ import { dateOf } from '../../runtime/iso-time.ts';
 import { isWithin, runHoldingNothing } from '../../runtime/reentrancy.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { LastRun } from '../records/last-run.ts';
+import { recordName } from '../records/record-names.ts';
+import { MissedRuns } from './missed-runs.ts';
 import { mayRepeat } from './next-step.ts';
 import { whileOverdue } from './overdue.ts';
 import { ScheduleRecord } from './schedule-record.ts';
 import { ScheduleRunner, type Sleep } from './schedule-runner.ts';
 import { blockedWarning, waitingWarning } from './schedule-warnings.ts';
-import type { ManualRun, ScheduleContext, ScheduledJob } from './scheduled-job.ts';
+import type { ManualRun, ScheduleContext, ScheduledJob, StepContext } from './scheduled-job.ts';
+import { StartupCheck } from './startup-check.ts';
 import type { Span } from './timetable.ts';
 
 /** Maximum sleep. Timers stop during a suspension, and the wall clock may jump (rule 15.18). */
@@ -29,13 +32,16 @@ const sleepMsMax = 10_000;
 /** The delay after a mesh error. */
 const blockedMs = 1_000;
 
-/** Maximum time that a job with `maxHold` waits for the disk thread to start. */
-const diskStartMsMax = 1_000;
+/**
+ * Maximum time that the startup check waits for the job's file. A job that may have a retry or a
+ * catch-up pending waits less. On a loaded machine, the disk thread can take seconds to start.
+ */
+const fileMsMax = { mayRepeat: 1_000, atMostOnce: 10_000 };
 
-/** Maximum time that the first step of a default job waits for the peer to become ready. */
+/** Maximum time that a default job waits for the peer to become ready, before its first check. */
 const readyMsMax = 30_000;
 
-/** A starting process is busy, so a default job's first step may exceed a short `maxHold`. */
+/** A default job seldom has a run waiting at startup, so its first errors delay nothing. */
 const quietErrorsMax = 3;
 
 const never = Number.POSITIVE_INFINITY;
@@ -46,6 +52,7 @@ export class MeshSchedule implements RunnableSchedule {
   readonly #job: ScheduledJob;
   readonly #record: ScheduleRecord;
   readonly #runner: ScheduleRunner;
+  readonly #startupCheck: StartupCheck;
   readonly #onStop: () => void;
   readonly #stop = new AbortController();
   /** The loop, and the pending calls of `run`. */
@@ -53,6 +60,7 @@ export class MeshSchedule implements RunnableSchedule {
   #calledAt: number;
   #progress: Span;
   #lock: HeldLock | null = null;
+  #hasTakenStep = false;
   /** Callback that ends the loop's sleep early; `null` while the loop is awake. */
   #wake: (() => void) | null = null;
 
@@ -62,7 +70,9 @@ export class MeshSchedule implements RunnableSchedule {
     this.#context = context;
     this.#job = job;
     this.#record = new ScheduleRecord(context, job);
-    this.#runner = new ScheduleRunner(context, job, this.#record);
+    const state = { record: this.#record, missed: new MissedRuns(context, job) };
+    this.#runner = new ScheduleRunner(context, job, state);
+    this.#startupCheck = new StartupCheck(context, job, state);
     this.#onStop = onStop;
     this.#calledAt = context.runtime.wall();
     this.#progress = job.timetable(this.#calledAt);
@@ -112,19 +122,21 @@ export class MeshSchedule implements RunnableSchedule {
   }
 
   async #loop(): Promise<void> {
-    const { pacer, runtime, warner } = this.#context;
+    const { pacer, runtime, savedRuns, warner } = this.#context;
     const { timetable } = this.#job;
     const until = this.#progress.next;
     // Keep `schedule()` cheap, because an application may call it thousands of times in one turn.
     if (!mayRepeat(this.#job)) await pacer.admit('claim');
     if (this.#stop.signal.aborted) return;
-    // The first step looks for a run that was missed or interrupted (rule 15.16).
-    let sleep: Sleep = { ms: this.#delayFirstStep(), until };
+    void savedRuns?.start();
+    // Look for a run that was missed or interrupted (rule 15.16).
+    let sleep: Sleep = { ms: this.#delayFirstCheck(), until };
     let quietErrors = mayRepeat(this.#job) ? 0 : quietErrorsMax;
     while (!this.#stop.signal.aborted) {
       try {
         await this.#sleep(sleep);
-        sleep = await this.#step(await this.#waitForLock(), null);
+        const idle = this.#isStarting ? await this.#checkAtStartup() : null;
+        sleep = idle ?? (await this.#step(await this.#waitForLock(this.#claim()), null));
       } catch (error) {
         if (this.#stop.signal.aborted) return;
         const { due } = timetable(runtime.wall());
@@ -135,17 +147,41 @@ export class MeshSchedule implements RunnableSchedule {
     }
   }
 
-  /** Returns the maximum delay of the first step, and wakes the loop as soon as possible. */
-  #delayFirstStep(): number {
-    const { savedRuns, whenReady } = this.#context;
-    const starting = savedRuns?.start();
-    // Do not spend `maxHold` on starting the disk thread.
-    const disk = this.#job.maxHoldMs < never ? starting : undefined;
-    // Let the application's startup code go first, because it may try to acquire the job's lock.
-    const ready = mayRepeat(this.#job) ? undefined : whenReady();
-    if (!disk && !ready) return 0;
-    void Promise.all([disk, ready]).then(() => this.#wake?.());
-    return ready ? readyMsMax : diskStartMsMax;
+  /** Returns the maximum delay of the first check, and wakes the loop once the peer is ready. */
+  #delayFirstCheck(): number {
+    const ready = mayRepeat(this.#job) ? null : this.#context.whenReady();
+    if (!ready) return 0;
+    void ready.then(() => this.#wake?.());
+    return readyMsMax;
+  }
+
+  /** Whether the schedule has neither reached a due time nor held the job's lock. */
+  get #isStarting(): boolean {
+    const { due } = this.#job.timetable(this.#context.runtime.wall());
+    return !this.#hasTakenStep && due <= this.#calledAt;
+  }
+
+  /** @returns how long to sleep, or `null` if the schedule needs the job's lock (rule 15.34) */
+  async #checkAtStartup(): Promise<Sleep | null> {
+    const saved = await this.#previewFile();
+    if (saved === undefined) return null;
+    const resources = [{ name: recordName('next', this.name), mode: 'exclusive' }] as const;
+    const lock = await this.#waitForLock({ ...this.#claim(), resources, maxHoldMs: never });
+    const sleep = await releaseAfter(lock, () => {
+      return this.#startupCheck.run({ ...this.#stepContext(lock, null), hasJobLock: false }, saved);
+    });
+    // A manual run may have left a retry pending, and could not wake the loop.
+    return this.#hasTakenStep ? null : sleep;
+  }
+
+  async #previewFile(): Promise<LastRun | null | undefined> {
+    const { pacer, runtime } = this.#context;
+    if (this.#record.file === null) return null;
+    await pacer.admit('claim');
+    const now = runtime.wall();
+    const ms = mayRepeat(this.#job) ? fileMsMax.mayRepeat : fileMsMax.atMostOnce;
+    const untilDueMs = Math.max(0, this.#progress.next - now);
+    return this.#record.file.preview(Math.min(ms, untilDueMs), this.#stop.signal);
   }
 
   async #runManually(): Promise<void> {
@@ -199,7 +235,7 @@ export class MeshSchedule implements RunnableSchedule {
     }
   }
 
-  async #waitForLock(): Promise<HeldLock> {
+  async #waitForLock(claim: ClaimRequest): Promise<HeldLock> {
     const { calls, pacer, runtime, warner } = this.#context;
     await pacer.admit('claim');
     this.#stop.signal.throwIfAborted();
@@ -208,7 +244,7 @@ export class MeshSchedule implements RunnableSchedule {
       warner.warnThrottled(waitingWarning(this.name, due), 'waiting');
     });
     try {
-      return await calls.obtain(this.#claim());
+      return await calls.obtain(claim);
     } finally {
       reminder.cancel();
     }
@@ -226,22 +262,36 @@ export class MeshSchedule implements RunnableSchedule {
     };
   }
 
-  /** Takes one step, and releases the lock. */
+  /** Takes one step, and releases the job's lock. */
   async #step(lock: HeldLock, manual: ManualRun | null): Promise<Sleep> {
     this.#lock = lock;
-    // This makes a closing peer keep the lock until the record is up to date (rule 15.17).
-    lock.grant.beginWork();
+    this.#hasTakenStep = true;
     try {
-      const stepContext = { lock, stop: this.#stop.signal, calledAt: this.#calledAt, manual };
       const span = this.#job.timetable(this.#context.runtime.wall());
-      const sleep = await this.#runner.step(stepContext);
+      const sleep = await releaseAfter(lock, () =>
+        this.#runner.step(this.#stepContext(lock, manual)),
+      );
       // A due time may have passed while the step was reading the record.
       this.#progress = span.next === sleep.until ? span : this.#job.timetable(sleep.until - 1);
       return sleep;
     } finally {
       if (this.#lock === lock) this.#lock = null;
-      lock.grant.endWork();
-      void lock.release();
     }
+  }
+
+  #stepContext(lock: HeldLock, manual: ManualRun | null): StepContext {
+    return { lock, hasJobLock: true, stop: this.#stop.signal, calledAt: this.#calledAt, manual };
+  }
+}
+
+/** Runs `use`, and then releases the lock. */
+async function releaseAfter<T>(lock: HeldLock, use: () => Promise<T>): Promise<T> {
+  // This makes a closing peer keep the lock until the record is up to date (rule 15.17).
+  lock.grant.beginWork();
+  try {
+    return await use();
+  } finally {
+    lock.grant.endWork();
+    void lock.release();
   }
 }

@@ -55,7 +55,7 @@ export class MissedRuns {
     const name = recordName('next', this.#job.name);
     // The only voter has just served this step's other read, so it has all records.
     if (mesh.voters.every((voter) => voter === options.id)) return records.start(name).known;
-    return (await records.read(lock, name, stop).catch(ignoreIfFull))?.record;
+    return (await records.preview(lock, name, stop).catch(ignoreIfFull))?.record;
   }
 
   /** Returns whether the run was expected, and has provably not started (rule 15.29). */
@@ -81,8 +81,9 @@ export class MissedRuns {
   }
 
   /** Accounts for the latest due time in a step that starts no attempt. */
-  async review({ calledAt, lock }: StepContext, last: LastRun | null, span: Span): Promise<Review> {
+  async review(stepContext: StepContext, last: LastRun | null, span: Span): Promise<Review> {
     const { history, runtime } = this.#context;
+    const { calledAt, hasJobLock, lock } = stepContext;
     const { due, next } = span;
     const hasAttempt = last?.next !== undefined;
     const isMissed = this.#firstUnaccounted(last) <= due && last?.priorFire !== due;
@@ -97,6 +98,8 @@ export class MissedRuns {
       if (!hasAttempt) await this.#expectFirst(lock, { next });
       return { run: last, againMs };
     }
+    // An older instance may be waiting for the job's lock, to start the run.
+    if (isMissed && !hasJobLock) return { run: last, againMs: 0 };
     this.#report(last, due);
     if (hasAttempt) return { run: { ...last, missed: due }, againMs: Infinity };
     await this.#expectFirst(lock, { next, missed: due });

@@ -75,6 +75,21 @@ export class RunFile {
       : null;
   }
 
+  /**
+   * Reads the file without the job's lock, for up to `ms`.
+   *
+   * @returns `undefined` if the disk is too slow, or if the file is unreadable
+   */
+  async preview(ms: number, signal: AbortSignal): Promise<LastRun | null | undefined> {
+    const { pacer, runtime } = this.#context;
+    const reading = pacer.onDisk(this.#savedRuns.read(this.#hash));
+    const log = await wait<RunLog>({ runtime, ms, signal }, (done) => void reading.then(done));
+    if (!log || log.unreadable) return undefined;
+    const run = log.latest?.run ?? null;
+    this.saved ??= run;
+    return run;
+  }
+
   /** Reads the file, or reports it as unreadable if that takes too long. Never rejects. */
   async read(lock: HeldLock): Promise<RunLog> {
     await this.#runBriefly(() => this.#read(lock));
@@ -192,7 +207,7 @@ export class RunFile {
   }
 }
 
-function isSameState(one: LastRun | null, other: LastRun | null): boolean {
+export function isSameState(one: LastRun | null, other: LastRun | null): boolean {
   return (
     isSameAttempt(one, other) &&
     one?.end?.outcome === other?.end?.outcome &&

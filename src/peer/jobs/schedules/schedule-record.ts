@@ -70,6 +70,20 @@ export class ScheduleRecord {
     return { last: { ...file.run, isRestored: true }, ageMs };
   }
 
+  /** Returns the run that `read` would probably find, given the one in the job's file. */
+  async preview(
+    lock: HeldLock,
+    signal: AbortSignal,
+    saved: LastRun | null,
+  ): Promise<LastRun | null> {
+    const { records, runtime } = this.#context;
+    const { outcome, record } = await records.preview(lock, this.#name, signal);
+    if (outcome !== 'ok') throw records.noQuorumError(lock, oldVoters);
+    const last: LastRun | null = record && JSON.parse(record.value);
+    const usesFile = saved && (record === null || supersedes(saved, last, runtime.wall()));
+    return usesFile ? { ...saved, isRestored: true } : last;
+  }
+
   /** Writes the run. Voters keep it until a day after the next due time, and then as history. */
   async write(lock: HeldLock, run: LastRun | null): Promise<void> {
     const { records, runtime } = this.#context;

@@ -14,7 +14,7 @@ import { priorHealth } from '../records/job-health.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { isWritable } from '../records/record-access.ts';
 import { type CrashRetry, crashWaitMsMax } from './crash-retries.ts';
-import { MissedRuns } from './missed-runs.ts';
+import type { MissedRuns } from './missed-runs.ts';
 import {
   type Attempt,
   type AttemptStep,
@@ -46,6 +46,12 @@ export interface Sleep {
   readonly awaitsTurn?: CrashRetry;
 }
 
+/** What one instance knows about a job's runs. Its startup check and its steps share this state. */
+export interface JobState {
+  readonly record: ScheduleRecord;
+  readonly missed: MissedRuns;
+}
+
 const never = Number.POSITIVE_INFINITY;
 
 /** Minimum time that work gets to stop before it counts as ignoring its signal. */
@@ -63,11 +69,11 @@ export class ScheduleRunner {
   /** The last failed attempt whose retry had to wait, and when that wait times out. */
   #turn: { readonly after: LastRun | null; readonly deadline: number } | null = null;
 
-  constructor(context: ScheduleContext, job: ScheduledJob, record: ScheduleRecord) {
+  constructor(context: ScheduleContext, job: ScheduledJob, { missed, record }: JobState) {
     this.#context = context;
     this.#job = job;
     this.#record = record;
-    this.#missed = new MissedRuns(context, job);
+    this.#missed = missed;
   }
 
   async step(stepContext: StepContext): Promise<Sleep> {

@@ -43,9 +43,11 @@ export interface ManualRun {
   result?: Promise<unknown>;
 }
 
-/** The context of one step, for which the job's lock is held. */
+/** The context of one step, or of the check that may precede the first step. */
 export interface StepContext {
   readonly lock: HeldLock;
+  /** `false` during the startup check, which holds a different lock (rule 15.34). */
+  readonly hasJobLock: boolean;
   /** Aborts when the schedule stops. */
   readonly stop: AbortSignal;
   readonly calledAt: number;
