@@ -7,7 +7,9 @@ declare function createClient(lock: { signal: AbortSignal; token: number }): {
   stop(): Promise<void>;
 };
 declare const db: { query(sql: string, values: unknown[]): Promise<{ rowCount: number | null }> };
+declare function listCustomers(): Promise<readonly string[]>;
 declare const peer: import('lockmesh').Peer;
 declare function refreshToken(signal: AbortSignal): Promise<string>;
+declare function sendDigest(customer: string, signal: AbortSignal): Promise<void>;
 declare function work(options?: { signal?: AbortSignal; fence?: number }): Promise<void>;
 `;

@@ -78,6 +78,8 @@ const kinds = Object.entries({
   crash: /uncaughtException/,
   // client-worker.long.test.ts runs this with a client that can fail.
   client: /createClient/,
+  // customer-jobs.long.test.ts runs this through a rolling update and a crash.
+  customers: /listCustomers/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,
   page: /peer\.page\(/,
