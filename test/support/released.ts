@@ -68,6 +68,8 @@ const firstReleaseWith = {
   exitedVoterRenewal: '29054ce6',
   /** Job runs are saved to disk in single-host mode (rule 15.20). */
   savedRuns: '29054ce6',
+  /** A run starts late after a graceful restart (rule 15.30). */
+  shutdownNotes: '4acbe076',
 } as const;
 
 export function supports(

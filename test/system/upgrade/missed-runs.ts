@@ -1,6 +1,7 @@
 /**
- * A default job never starts twice in a directory that is shared with 0.6.0, which knows neither
- * shutdown notes nor the fields `missed` and `isCrash` (rules 15.29 to 15.32). Requires `prlimit`.
+ * A default job never starts twice in a directory that is shared with a release (rules 15.29 to
+ * 15.32). 0.6.0 knows neither shutdown notes nor the fields `missed` and `isCrash`. Its test
+ * requires `prlimit`.
  */
 
 import assert from 'node:assert/strict';
@@ -46,6 +47,29 @@ export function requireMissedRuns({ entry }: BuiltRelease): Promise<void> {
     assert(!savedRunsIn(directory).includes(`"fire":${service.due}`), 'The run was saved');
     assert(savedRunsIn(directory).includes(`"missed":${service.due}`), 'The report was not saved');
     await requireReadable('a missed run', 1);
+  });
+}
+
+/** Either version starts a late run after the other's shutdown, and neither repeats that run. */
+export function requireSharedNotes({ entry }: BuiltRelease): Promise<void> {
+  const released = pathToFileURL(entry).href;
+  return JobService.run(folderUntilExit(), async (service) => {
+    service.job = defaultJob;
+    // The first night has the job's first run, which only the note expects.
+    for (const [writer, reader] of [
+      ['lockmesh', released],
+      [released, 'lockmesh'],
+    ]) {
+      await leaveNote(service, writer);
+      service.runClock(lateMs);
+      await Promise.all([service.start(1, reader), service.start(1, reader)]);
+      await service.waitFor('completed');
+      await service.roll(writer);
+      await closeAfterOneRun(service, `a rolling update to ${writer}`, []);
+      await service.start(1, reader);
+      await closeAfterOneRun(service, `a restart with ${reader}`, []);
+    }
+    await runTogether(service, released);
   });
 }
 
@@ -109,10 +133,10 @@ async function rollBackWithFailingDisk(service: JobService, released: string): P
   await closeAfterOneRun(service, 'a rollback with a failing disk', ['job-skipped']);
 }
 
-/** Shuts the current version down just before the next due time. */
-async function leaveNote(service: JobService): Promise<void> {
+/** Shuts an instance down just before the next due time. */
+async function leaveNote(service: JobService, library?: string): Promise<void> {
   service.nextNight();
-  await service.start(1);
+  await service.start(1, library);
   await service.settle();
   await service.stop('close');
   assert.match(service.files().join(), /\.sealed/);
