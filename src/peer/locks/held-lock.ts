@@ -151,7 +151,7 @@ export class Grant implements HeldByCaller {
   /** The semaphore's number of permits, or `null` if this lock is not a permit. */
   readonly permits: number | null;
   readonly isJobLock: boolean;
-  /** Whether a job or an election holds the lock, so that other instances routinely wait for it. */
+  /** Whether a job, an election or `runOnce` holds the lock, so that others routinely wait. */
   readonly expectsWaiters: boolean;
   resources: readonly Resource[];
   state: 'held' | 'released' | LockEnd = 'held';

@@ -135,8 +135,8 @@ export class MeshSchedule implements RunnableSchedule {
     while (!this.#stop.signal.aborted) {
       try {
         await this.#sleep(sleep);
-        const idle = this.#isStarting ? await this.#checkAtStartup() : null;
-        sleep = idle ?? (await this.#step(await this.#waitForLock(this.#claim()), null));
+        const startupSleep = this.#isStarting ? await this.#checkAtStartup() : null;
+        sleep = startupSleep ?? (await this.#step(await this.#waitForLock(this.#claim()), null));
       } catch (error) {
         if (this.#stop.signal.aborted) return;
         const { due } = timetable(runtime.wall());
@@ -168,12 +168,16 @@ export class MeshSchedule implements RunnableSchedule {
     const resources = [{ name: recordName('next', this.name), mode: 'exclusive' }] as const;
     const lock = await this.#waitForLock({ ...this.#claim(), resources, maxHoldMs: never });
     const sleep = await releaseAfter(lock, () => {
-      return this.#startupCheck.run({ ...this.#stepContext(lock, null), hasJobLock: false }, saved);
+      return this.#startupCheck.run(
+        { ...this.#stepContext(lock, null), isStartupCheck: true },
+        saved,
+      );
     });
     // A manual run may have left a retry pending, and could not wake the loop.
     return this.#hasTakenStep ? null : sleep;
   }
 
+  /** @returns `null` if no run is saved, or `undefined` if the file is slow or unreadable */
   async #previewFile(): Promise<LastRun | null | undefined> {
     const { pacer, runtime } = this.#context;
     if (this.#record.file === null) return null;
@@ -280,7 +284,13 @@ export class MeshSchedule implements RunnableSchedule {
   }
 
   #stepContext(lock: HeldLock, manual: ManualRun | null): StepContext {
-    return { lock, hasJobLock: true, stop: this.#stop.signal, calledAt: this.#calledAt, manual };
+    return {
+      lock,
+      isStartupCheck: false,
+      stop: this.#stop.signal,
+      calledAt: this.#calledAt,
+      manual,
+    };
   }
 }
 

@@ -83,7 +83,7 @@ export class MissedRuns {
   /** Accounts for the latest due time in a step that starts no attempt. */
   async review(stepContext: StepContext, last: LastRun | null, span: Span): Promise<Review> {
     const { history, runtime } = this.#context;
-    const { calledAt, hasJobLock, lock } = stepContext;
+    const { calledAt, isStartupCheck, lock } = stepContext;
     const { due, next } = span;
     const hasAttempt = last?.next !== undefined;
     const isMissed = this.#firstUnaccounted(last) <= due && last?.priorFire !== due;
@@ -99,7 +99,7 @@ export class MissedRuns {
       return { run: last, againMs };
     }
     // An older instance may be waiting for the job's lock, to start the run.
-    if (isMissed && !hasJobLock) return { run: last, againMs: 0 };
+    if (isMissed && isStartupCheck) return { run: last, againMs: 0 };
     this.#report(last, due);
     if (hasAttempt) return { run: { ...last, missed: due }, againMs: Infinity };
     await this.#expectFirst(lock, { next, missed: due });

@@ -46,8 +46,8 @@ export interface ManualRun {
 /** The context of one step, or of the check that may precede the first step. */
 export interface StepContext {
   readonly lock: HeldLock;
-  /** `false` during the startup check, which holds a different lock (rule 15.34). */
-  readonly hasJobLock: boolean;
+  /** Whether `lock` is that of the startup check, and not the job's lock (rule 15.34). */
+  readonly isStartupCheck: boolean;
   /** Aborts when the schedule stops. */
   readonly stop: AbortSignal;
   readonly calledAt: number;

@@ -42,8 +42,10 @@ export class StartupCheck {
     stop.throwIfAborted();
     const now = runtime.wall();
     const { due, next } = this.#job.timetable(now);
+    // The first due time has arrived during the read.
     if (due > calledAt) return null;
     const isOwed = this.#missed.isOwed(stepContext, last, due);
+    // Any pending retry needs the job's lock, so the details of its backoff do not matter here.
     const step = nextStep({
       last,
       ageMs: 0,
