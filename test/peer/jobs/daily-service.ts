@@ -42,6 +42,8 @@ export class DailyService {
   /** The attempts for the due time. */
   readonly attempts: Attempt[] = [];
   readonly warnings: PeerWarning[] = [];
+  /** The cron expression of the instances that start from now on. */
+  when: string;
   /** The instances that schedule nothing when they start. */
   withoutJobs: readonly SimNode[] = [];
   /** Matches the disk calls that fail, such as `b append notes/…`. */
@@ -54,6 +56,7 @@ export class DailyService {
   constructor(sim: Sim, setting: Setting) {
     this.sim = sim;
     this.#setting = setting;
+    this.when = setting.when ?? '0 3 * * *';
   }
 
   /** Lists each start for the due time, and then each warning about a job. */
@@ -87,8 +90,7 @@ export class DailyService {
   }
 
   schedule({ peer, request, sleep }: SimProcess): void {
-    const { crashing, options, permits, takes } = this.#setting;
-    const { jobs = ['invoices'], when = '0 3 * * *' } = this.#setting;
+    const { crashing, jobs = ['invoices'], options, permits, takes } = this.#setting;
     const node = this.nodes().find((each) => each.isUp && each.peer === peer);
     if (node === undefined || this.withoutJobs.includes(node)) return;
     for (const job of jobs) {
@@ -101,7 +103,7 @@ export class DailyService {
         if (job === crashing) await request(() => node.crash());
         else attempt.hasFinished = true;
       };
-      this.#schedules.set(job, peer.schedule(job, when, work, options));
+      this.#schedules.set(job, peer.schedule(job, this.when, work, options));
     }
   }
 

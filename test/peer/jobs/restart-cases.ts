@@ -6,7 +6,7 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import { withChecksum } from '../../../src/peer/jobs/schedules/shutdown-note-format.ts';
 import type { Failure } from '../../search/mutation/search.ts';
-import { type DailyService, type Setting, withService } from './daily-service.ts';
+import { type DailyService, due, type Setting, withService } from './daily-service.ts';
 
 type Story = (service: DailyService) => Promise<void>;
 type Cases = Readonly<Record<string, () => Promise<void>>>;
@@ -121,6 +121,32 @@ const lateRuns: Cases = {
     ...retrying,
   }),
   'a run starts almost ten minutes late': starts(downtime('stop', -5, 595)),
+  'a run starts after a long run has overlapped earlier ones': expecting('job-skipped')(
+    async (service) => {
+      await service.stop(-39);
+      service.withoutJobs = service.nodes();
+      await service.start(-38);
+      const dues: number[] = [];
+      service.sim.deployment.run(({ peer, sleep }) => {
+        peer.schedule('long', '1,2,14 3 * * *', (run) =>
+          sleep(dues.push(+run.due) > 1 ? 0 : 750_000),
+        );
+      });
+      await service.until(800);
+      await service.sim.node('a').stop({ drain: 20_000 });
+      await service.start(845);
+      await service.until(850);
+      deepStrictEqual(dues, [due + 60_000, due + 840_000]);
+    },
+  ),
+  'a run starts after a short-lived instance has changed its cron expression': starts(
+    async (service) => {
+      service.when = '0 3 * * *';
+      await downtime('stop', -30, -25)(service);
+      await downtime('stop', -20, 5)(service);
+    },
+    { when: '0 4 * * *' },
+  ),
   'a late run starts only once': starts(inOrder(restart, downtime('stop', 30, 35))),
   'a run with retries starts after a crash': starts(crash, retrying),
   'a run with retries starts after job.stop()': starts((it) => it.reload(-5, 5), retrying),

@@ -63,7 +63,8 @@ export class MissedRuns {
     const { name, stoppedAt } = this.#job;
     if (due >= stoppedAt || due < this.#firstUnaccounted(last)) return false;
     // A job that has been missing runs for longer than a deploy takes may have run elsewhere.
-    if (calledAt - this.#firstMissed(last, due) >= graceMs) return false;
+    const absentSince = Math.max(this.#firstMissed(last, due), endOf(last));
+    if (calledAt - absentSince >= graceMs) return false;
     return this.#context.history.covers(name, due);
   }
 
@@ -75,8 +76,7 @@ export class MissedRuns {
     this.#first = {}; // this attempt's record replaces the expected first run
     if (first >= due) return false;
     warner.warnThrottled(missedWarning(name, first, due), name);
-    const wasRunning = last !== null && last.startedAt + (last.end?.afterMs ?? 0) > first;
-    runtime.meter?.onOccurrence(name, wasRunning ? 'overlap' : 'too-old');
+    runtime.meter?.onOccurrence(name, endOf(last) > first ? 'overlap' : 'too-old');
     return true;
   }
 
@@ -155,6 +155,10 @@ export class MissedRuns {
     if (!options.isAlone) await records.writeThroughClose(lock, name, content).catch(ignoreIfFull);
     this.#first = first;
   }
+}
+
+function endOf(run: LastRun | null): number {
+  return run === null ? -Infinity : run.startedAt + (run.end?.afterMs ?? 0);
 }
 
 /** A job must not wait for space that only its expected first run needs. */

@@ -75,7 +75,7 @@ export function doubtfulWarning(runs: readonly DueRun[]): PeerWarning {
   const listed = runs.slice(0, listedMax).map(describe);
   if (runs.length > listedMax) listed.push(`${runs.length - listedMax} more`);
   const message =
-    'Runs that were due just before this start may have been missed, and there is no job history ' +
+    'Runs that were due around a cold start may have been missed, and there is no job history ' +
     `to tell: ${describeList(listed)}. Unless a job is new, check whether its work was done, and ` +
     'otherwise call job.run(). See docs/jobs.md#missed-runs.';
   const only = runs.length === 1 ? runs[0] : undefined;

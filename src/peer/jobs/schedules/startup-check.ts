@@ -59,10 +59,10 @@ export class StartupCheck {
       isOwed,
     });
     if (step.type !== 'sleep' && step.type !== 'record-end') return null;
+    // Only this instance knows of its earlier due time, and it may exit soon (rule 15.16).
+    if (withNext(last, next) !== last) return null;
     const isOutdated =
-      step.type === 'record-end' ||
-      withNext(last, next) !== last ||
-      (this.#record.file !== null && !isSameState(last, saved));
+      step.type === 'record-end' || (this.#record.file !== null && !isSameState(last, saved));
     // The update can wait for the application's startup code, unless an attempt may follow it.
     if (isOutdated && (isOwed || mayRepeat(this.#job))) return null;
     const updateMs = isOutdated ? this.#untilUpdate() : Infinity;
