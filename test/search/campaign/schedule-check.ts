@@ -357,7 +357,8 @@ export class ScheduleCheck {
   #isProvablyUnstarted(caller: Caller, due: number): boolean {
     if (this.#recordFor(caller) === null) return false;
     const { discovery } = caller.process.peer.status();
-    return !discovery || (discovery.foundedAt ?? Infinity) < due;
+    // Fixed voters have no proof.
+    return (discovery?.foundedAt ?? Infinity) < due;
   }
 
   #catchesUp(caller: Caller, due: number, isUnstarted: boolean): boolean {
