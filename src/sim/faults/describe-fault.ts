@@ -1,17 +1,22 @@
 /** Describes faults in English, for failure reports. */
 
 import { printable } from '../../peer/api/printable.ts';
-import { truncate } from '../../peer/api/words.ts';
+import { describeNames, truncate } from '../../peer/api/words.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
-import { isRequestStep } from './request-triggers.ts';
+import { isRequestStep } from './request-step.ts';
 
 const writeLengthMax = 100;
 
 export function describeStep(step: FaultStep, name: Name): string {
   const { when, act } = step;
   if (isRequestStep(step) && step.when.aim === 'hit') {
-    const write = printable(truncate(step.when.write, writeLengthMax));
-    return `${step.when.point} (${write}): ${describeFault(act, name)}`;
+    return `${step.when.point} (${describeWrite(step.when.write)}): ${describeFault(act, name)}`;
+  }
+  if (isRequestStep(step) && step.when.aim === 'job hit') {
+    const { attempt, job, point, write } = step.when;
+    const at = write === undefined ? 'work finished' : `${point} (${describeWrite(write)})`;
+    const until = act.do === 'pause' ? ', so that a retry can overtake it' : '';
+    return `job ${describeNames([job])}, attempt ${attempt}, ${at}: ${describeFault(act, name)}${until}`;
   }
   if (isRequestStep(step) && step.when.aim === 'write') {
     const fault = describeFault(act, () => 'the writer');
@@ -29,6 +34,10 @@ export function hostsAffectedBy(fault: Fault): readonly number[] {
 }
 
 type Name = (host: number) => string;
+
+function describeWrite(kind: string): string {
+  return printable(truncate(kind, writeLengthMax));
+}
 
 function describeWhen(when: When, name: Name): string {
   if ('atMs' in when) return `${when.atMs} ms`;

@@ -1,12 +1,15 @@
 /** Injects each scheduled fault when its time comes, or when its protocol event occurs. */
 
+import type { WatchedAttempt } from '../../peer/runtime/runtime.ts';
 import type { Host } from '../world/host.ts';
 import type { Kernel } from '../world/kernel.ts';
 import type { Network } from '../world/network.ts';
 import type { PointEvent, Points } from '../world/point.ts';
 import type { Fault, FaultStep, When } from './fault.ts';
 import type { Faults } from './faults.ts';
-import { isRequestStep, RequestTriggers } from './request-triggers.ts';
+import { JobTriggers } from './job-triggers.ts';
+import { type Inject, isJobStep, isRequestStep, type RequestStep } from './request-step.ts';
+import { RequestTriggers } from './request-triggers.ts';
 
 interface FaultStepsSetup {
   readonly kernel: Kernel;
@@ -21,17 +24,19 @@ interface FaultStepsSetup {
 export class FaultSteps {
   /** Filter that is called when a fault is due. The fault is skipped if it returns `false`. */
   admits: (fault: Fault) => boolean = () => true;
-  /** The steps that have begun, each mapped to a version that names the hosts it affected. */
-  readonly placed: Map<FaultStep, FaultStep> = new Map();
   /** When the `resets` option last broke a connection, by host index. */
   readonly resetAtUs: Map<number, number> = new Map();
   readonly #setup: FaultStepsSetup;
+  /** The steps that have begun, each mapped to versions that name the hosts it affected. */
+  readonly #placed = new Map<FaultStep, readonly FaultStep[]>();
+  readonly #jobTriggers: JobTriggers;
   #requestTriggers: RequestTriggers | undefined;
   #isOver = false;
   #impairedUntilUs = 0;
 
   constructor(setup: FaultStepsSetup) {
     this.#setup = setup;
+    this.#jobTriggers = new JobTriggers(setup.kernel);
   }
 
   /** Schedules the faults. Their times are relative to this call. */
@@ -44,25 +49,56 @@ export class FaultSteps {
     this.#isOver = true;
   }
 
+  /** Returns what a failure report lists for a step. Most services have no job for a job's step. */
+  versionsOf(step: FaultStep): readonly FaultStep[] {
+    return this.#placed.get(step) ?? (isJobStep(step) ? [] : [step]);
+  }
+
+  /** Runs the work of a schedule's attempt. */
+  runAttempt(host: Host, attempt: WatchedAttempt, work: () => unknown): unknown {
+    if (this.#requestTriggers === undefined || this.#isOver) return work();
+    return this.#jobTriggers.run(host, attempt, work);
+  }
+
+  /** @returns a function that ends the fault early, or `null` if the fault is skipped */
+  #inject(step: FaultStep, index: number, placed: FaultStep | null): (() => void) | null {
+    const { faults, hosts, kernel } = this.#setup;
+    if (this.#isOver || placed === null || !this.admits(placed.act)) return null;
+    const { act } = placed;
+    // The end of a paused attempt's process would also cancel its late write.
+    const endsProcess = act.do === 'crash' || act.do === 'stop';
+    if (endsProcess && hosts[act.host] === this.#jobTriggers.pausedHost) return null;
+    this.#placed.set(step, [...(this.#placed.get(step) ?? []), placed]);
+    kernel.hash.word(index);
+    if (act.do === 'pause' || act.do === 'crash') {
+      this.#impairedUntilUs = Math.max(this.#impairedUntilUs, kernel.nowUs + act.forMs * 1_000);
+    }
+    if ('isRequest' in act) this.resetAtUs.set(act.host, kernel.nowUs);
+    this.#requestTriggers?.onFault(act);
+    // A job's pause has no fixed duration.
+    return isJobStep(step) && act.do === 'pause' ? faults.begin(act) : faults.apply(act);
+  }
+
+  #armRequestStep(step: RequestStep, index: number): void {
+    const { when, act } = step;
+    const inject: Inject = (target, hit) => {
+      const host = this.#setup.hosts.indexOf(target);
+      const placed = {
+        when: { ...when, host, ...hit },
+        act: 'host' in act ? { ...act, host } : act,
+      };
+      return this.#inject(step, index, placed);
+    };
+    this.#requestTriggers ??= new RequestTriggers(this.#setup, this.#jobTriggers);
+    if (isJobStep(step)) this.#jobTriggers.arm(step, inject);
+    else this.#requestTriggers.arm(step, inject);
+  }
+
   #armOne(step: FaultStep, index: number): void {
+    if (isRequestStep(step)) return this.#armRequestStep(step, index);
     const { when, act } = step;
     const { kernel, place, points } = this.#setup;
-    const run = (placed: FaultStep | null): void => {
-      if (this.#isOver || placed === null || !this.admits(placed.act)) return;
-      this.placed.set(step, placed);
-      kernel.hash.word(index);
-      if (act.do === 'pause' || act.do === 'crash') {
-        this.#impairedUntilUs = Math.max(this.#impairedUntilUs, kernel.nowUs + act.forMs * 1_000);
-      }
-      if ('isRequest' in placed.act) this.resetAtUs.set(placed.act.host, kernel.nowUs);
-      this.#requestTriggers?.onFault(act);
-      this.#setup.faults.apply(placed.act);
-    };
-    if (isRequestStep(step)) {
-      this.#requestTriggers ??= new RequestTriggers(this.#setup);
-      this.#requestTriggers.arm(step, run);
-      return;
-    }
+    const run = (placed: FaultStep | null): void => void this.#inject(step, index, placed);
     if ('atMs' in when) {
       const task = { kind: 'fault', actor: null, detail: act.do } as const;
       kernel.after(when.atMs * 1_000, { ...task, run: () => run(place(step)) });

@@ -39,10 +39,11 @@ export class Faults {
     return this.#active.size > 0 || this.#lastUntilUs > this.#setup.world.kernel.nowUs;
   }
 
-  /** Begins a fault, and ends it after its duration. */
-  apply(fault: Fault): void {
+  /** Begins a fault, and ends it after its duration. Returns a function that ends it early. */
+  apply(fault: Fault): () => void {
     const undo = this.begin(fault);
     if ('forMs' in fault) this.#later(fault.forMs, undo);
+    return undo;
   }
 
   /**

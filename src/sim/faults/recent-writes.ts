@@ -40,18 +40,19 @@ export class RecentWrites {
   }
 
   /** @returns the kind of the request's last write, or `undefined` if it changes nothing */
-  add(connection: object, request: string): string | undefined {
-    const kind = functionSource.test(request)
+  kindOf(connection: object, request: string): string | undefined {
+    return functionSource.test(request)
       ? request.replace(/\s+/g, ' ')
       : statementsOf(request)
-          .map((statement) => this.#kindOf(connection, statement))
+          .map((statement) => this.#kindOfStatement(connection, statement))
           .findLast(Boolean);
-    if (kind === undefined) return undefined;
+  }
+
+  add(kind: string): void {
     if (!this.#kinds.has(kind)) this.#newKindCount += 1;
     this.#kinds.set(kind, ++this.#count);
     for (const [old, number] of this.#kinds)
       if (number <= this.#count - ageMax) this.#kinds.delete(old);
-    return kind;
   }
 
   /** Returns one of the recent kinds. Consecutive turns get different ones. */
@@ -59,7 +60,7 @@ export class RecentWrites {
     return [...this.#kinds.keys()][turn % this.#kinds.size];
   }
 
-  #kindOf(connection: object, statement: string): string | undefined {
+  #kindOfStatement(connection: object, statement: string): string | undefined {
     if (transactionBoundary.test(statement)) {
       const isCommit = /^commit/i.test(statement);
       const write = this.#uncommitted.get(connection);

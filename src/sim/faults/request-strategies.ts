@@ -5,7 +5,7 @@
 
 import type { Fault } from './fault.ts';
 import type { FaultSampler } from './fault-sampler.ts';
-import type { RequestStep } from './request-triggers.ts';
+import type { JobStep, RequestStep, WritePosition } from './request-step.ts';
 import type { Strategy } from './strategies.ts';
 
 interface Series {
@@ -45,6 +45,59 @@ export const requestResets: Strategy = (sampler) => {
     ...atRequests(sampler, { count: 3, point: 'request made', fault }),
   ];
 };
+
+/**
+ * The write at which each of ten consecutive seeds starts its faults in a job. Most jobs have few
+ * kinds of writes and repeat them in a loop, so the first positions come up more often.
+ */
+const jobTargets: readonly (readonly [keyof WritePosition, number | 'later'])[] = [
+  ['kinds', 0],
+  ['kinds', 4],
+  ['writes', 1],
+  ['kinds', 2],
+  ['kinds', 8],
+  ['writes', 0],
+  ['kinds', 1],
+  ['kinds', 6],
+  ['writes', 2],
+  ['kinds', 'later'],
+];
+
+/** Pauses two attempts of a job at consecutive writes, or crashes it if it has fewer writes. */
+export function aroundJobWrites(seed: number): JobStep[] {
+  const { counts, nth } = jobTargetOf(seed);
+  const when = { aim: 'job write', point: 'request made', host: null, counts } as const;
+  const pause: Fault = { do: 'pause', host: 0, forMs: 0 };
+  const crash: Fault = {
+    do: 'crash',
+    host: 0,
+    network: 'reset',
+    disk: 'last write kept',
+    forMs: 1,
+  };
+  return [
+    { when: { ...when, nth }, act: pause },
+    { when: { ...when, nth: nth + 1 }, act: pause },
+    { when: { ...when, aim: 'job end', nth: nth + 1 }, act: crash },
+  ];
+}
+
+/** Resets one of the two writes of `aroundJobWrites`. The choice alternates every ten seeds. */
+export function jobWriteReset(seed: number): JobStep {
+  const { counts, nth, round } = jobTargetOf(seed);
+  const offset = (round + seed) % 2;
+  return {
+    when: { aim: 'job write', point: 'request sent', host: null, counts, nth: nth + offset },
+    act: { do: 'storm', host: 0, isRequest: true },
+  };
+}
+
+function jobTargetOf(seed: number): { counts: keyof WritePosition; nth: number; round: number } {
+  const round = Math.floor(seed / jobTargets.length);
+  const [counts, nth] = jobTargets[seed % jobTargets.length] ?? ['kinds', 0];
+  // In 100 seeds, the later positions cover the kinds from the 11th to the 30th.
+  return { counts, round, nth: nth === 'later' ? 10 + 2 * (round % 10) : nth };
+}
 
 function perLease({ healAtMs, mesh }: FaultSampler, rate: number): number {
   return Math.round(rate * Math.min(leasesMax, healAtMs / mesh.leaseMs));

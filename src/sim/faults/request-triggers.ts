@@ -5,25 +5,10 @@ import type { Kernel } from '../world/kernel.ts';
 import type { Network } from '../world/network.ts';
 import type { PointEvent, Points } from '../world/point.ts';
 import type { OutsideRequest } from '../world/tcp.ts';
-import type { Fault, FaultStep, When } from './fault.ts';
+import type { Fault, FaultStep } from './fault.ts';
+import type { JobTriggers } from './job-triggers.ts';
 import { RecentWrites } from './recent-writes.ts';
-
-type Aim =
-  /** Waits for the host's `nth` request. */
-  | { readonly aim: 'request' }
-  /** Waits for the `nth` kind of write. The fault goes to whichever host makes that write. */
-  | { readonly aim: 'write'; readonly afterMs: number }
-  /** The fault has hit a write of this kind. */
-  | { readonly aim: 'hit'; readonly write: string };
-
-/** A step that only a swarm generates. A user's plan cannot contain one. */
-export interface RequestStep extends FaultStep {
-  readonly when: Exclude<When, { readonly atMs: number }> & Aim;
-}
-
-export function isRequestStep(step: FaultStep): step is RequestStep {
-  return 'aim' in step.when;
-}
+import type { Inject, RequestStep } from './request-step.ts';
 
 interface RequestTriggersSetup {
   readonly kernel: Kernel;
@@ -48,24 +33,34 @@ const newKindsMax = 10;
 
 export class RequestTriggers {
   readonly #setup: RequestTriggersSetup;
+  readonly #jobs: JobTriggers;
   readonly #writes = new RecentWrites();
   readonly #kinds = new WeakMap<OutsideRequest, string | undefined>();
   readonly #calmUntilUs = new Map<Host, number>();
   #impairedUntilUs = 0;
 
-  constructor(setup: RequestTriggersSetup) {
+  constructor(setup: RequestTriggersSetup, jobs: JobTriggers) {
     this.#setup = setup;
+    this.#jobs = jobs;
     setup.points.defersRequests = true;
-    setup.points.listen(({ host, point, request }) => {
+    setup.points.listen((event) => {
+      const { host, point, request } = event;
       if (request === undefined) return false;
       // One turn can make several requests, and a reset must hit the one that has triggered it.
       setup.network.lastRequests.set(host.name, request);
-      if (point !== 'request made') return false;
-      const text = request.describe();
-      if (!this.#isStarting(host))
-        this.#kinds.set(request, this.#writes.add(request.connection, text));
+      if (point === 'request made') this.#onMade(event, request);
+      jobs.onRequest(event);
       return false;
     });
+  }
+
+  #onMade(event: PointEvent, request: OutsideRequest): void {
+    const text = request.describe();
+    if (this.#isStarting(event.host)) return;
+    const kind = this.#writes.kindOf(request.connection, text);
+    if (kind === undefined || this.#jobs.addWrite(event, kind)) return;
+    this.#writes.add(kind);
+    this.#kinds.set(request, kind);
   }
 
   /** A late write does harm only if the other nodes can take over, which these faults prevent. */
@@ -76,9 +71,9 @@ export class RequestTriggers {
     this.#impairedUntilUs = Math.max(this.#impairedUntilUs, untilUs);
   }
 
-  /** Calls `run` at most once, with a version of the step that names its host and its write. */
-  arm(step: RequestStep, run: (placed: RequestStep) => void): void {
-    const { hosts, kernel, points } = this.#setup;
+  /** Calls `inject` at most once. */
+  arm(step: RequestStep, inject: Inject): void {
+    const { kernel, points } = this.#setup;
     const { when, act } = step;
     const isTarget = this.#matcherOf(step);
     points.listen((event) => {
@@ -86,12 +81,8 @@ export class RequestTriggers {
       if (!isTarget(event)) return false;
       const forMs = 'forMs' in act ? act.forMs : 0;
       this.#calmUntilUs.set(event.host, kernel.nowUs + (forMs + calmMs) * 1_000);
-      const host = hosts.indexOf(event.host);
       const write = this.#kindOf(event);
-      run({
-        when: write === undefined ? { ...when, host } : { ...when, host, aim: 'hit', write },
-        act: 'host' in act ? { ...act, host } : act,
-      });
+      inject(event.host, write === undefined ? undefined : { aim: 'hit', write });
       return true;
     });
   }
@@ -124,7 +115,8 @@ export class RequestTriggers {
 
   #spares(host: Host, fault: Fault): boolean {
     const { nowUs } = this.#setup.kernel;
-    if ('forMs' in fault && nowUs < this.#impairedUntilUs) return true;
+    const isImpaired = nowUs < this.#impairedUntilUs || this.#jobs.pausedHost !== undefined;
+    if (('forMs' in fault && isImpaired) || this.#jobs.isRunningOn(host)) return true;
     return nowUs < (this.#calmUntilUs.get(host) ?? 0) || this.#isStarting(host);
   }
 

@@ -7,7 +7,12 @@ import type { FaultKind, FaultStep, PlanMesh } from './fault.ts';
 import { nonPartitioningKinds } from './fault-catalogue.ts';
 import { FaultSampler } from './fault-sampler.ts';
 import { Menu } from './menu.ts';
-import { aroundRequests, requestResets } from './request-strategies.ts';
+import {
+  aroundJobWrites,
+  aroundRequests,
+  jobWriteReset,
+  requestResets,
+} from './request-strategies.ts';
 import {
   aimed,
   partitions,
@@ -52,6 +57,10 @@ export interface SwarmOptions {
    * lock first, but are not fenced. The faults visit each distinct write in turn, such as
    * `insert into payments` or `POST /charges`, and spare a process for 500 ms after it calls
    * `load`. They need `pause` or `crash` in `kinds`.
+   *
+   * The first occurrence of a schedule with `retries` gets its own faults. An attempt is paused just
+   * before a write, until a retry has overtaken it. Any ten consecutive seeds visit the job's first
+   * ten distinct writes. These faults fail up to three attempts, which adds up to 21 s of backoff.
    *
    * @default false
    */
@@ -219,6 +228,9 @@ export function drawFaultSteps(
   }
   if (requests) faults = [...faults, ...draw(aroundRequests, 'swarm/requests', menu)];
   if (resets) faults = [...faults, ...draw(requestResets, 'swarm/resets', menu)];
+  if (requests)
+    faults = [...faults, ...aroundJobWrites(seed).filter(({ act }) => allowed.has(act.do))];
+  if (resets) faults = [...faults, jobWriteReset(seed)];
   // Peers refuse a duplicate id only while they are linked to the process that already uses that id
   // (section 1).
   const allowsDuplicate =

@@ -152,7 +152,7 @@ function hangError(runState: RunState, why: string): SimHangError {
 function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
   const { failure, grants, seed, trail, goalTracker } = runState;
   const { delivered, effects, kernel, nowMs } = runState.world;
-  const placed = steps.map((step) => runState.faultSchedule.placed.get(step) ?? step);
+  const placed = steps.flatMap((step) => runState.faultSchedule.versionsOf(step));
   const nameOf = (host: number): string => runState.hosts[host]?.name ?? String(host);
   return {
     seed,

@@ -162,6 +162,7 @@ export class RunState {
   add(setup: HostSetup, lagMs?: number): Host {
     const instance = this.discovery?.enroll(setup.name, setup.peer.zone ?? setup.name, lagMs);
     const host = this.world.add({ ...setup, instance });
+    host.onAttempt = (attempt, work) => this.faultSchedule.runAttempt(host, attempt, work);
     this.hosts.push(host);
     return host;
   }

@@ -105,6 +105,8 @@ export class Host {
   onExit: (how: string) => void = () => {};
   /** Called with each application error that the peer has caught. */
   onCaught: StepWatcher['onCaught'];
+  /** Runs the work of each scheduled attempt. */
+  onAttempt: NonNullable<StepWatcher['onAttempt']> = (_attempt, work) => work();
   readonly #world: HostWorld;
   readonly #hasUniqueIds: boolean;
   #process: Process;
@@ -268,6 +270,7 @@ export class Host {
       },
       onEnd: (core, end) => this.#world.onEnd(this, core, end),
       onCaught: (error, from) => this.onCaught?.(error, from),
+      onAttempt: (attempt, work) => this.onAttempt(attempt, work),
       onAsk: ({ isRefused }) => this.#world.onAsk(this.name, isRefused),
     };
     const { listen } = this.options;

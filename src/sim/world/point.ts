@@ -4,8 +4,10 @@
  * turn, before any other event.
  */
 
+import type { WatchedAttempt } from '../../peer/runtime/runtime.ts';
 import type { Frame, Message } from '../../protocol/model/message.ts';
 import { type Host, nodeOfPeer } from './host.ts';
+import { currentRun } from './run-context.ts';
 import type { OutsideRequest } from './tcp.ts';
 import type { SeenStep, WorldListener } from './world.ts';
 
@@ -105,6 +107,8 @@ export interface PointEvent {
   readonly other: string | null;
   /** The request, at `request made` and `request sent`. */
   readonly request?: OutsideRequest;
+  /** At `request made`, the scheduled attempt that has made the request. */
+  readonly attempt?: WatchedAttempt | undefined;
 }
 
 /** Called whenever a host reaches a point. The listener is removed when it returns `true`. */
@@ -130,7 +134,8 @@ export class Points implements WorldListener {
 
   /** Notes a point that is not a step of the core. */
   reach(point: Point, host: Host | undefined, request: OutsideRequest): void {
-    if (host && this.#listeners.size > 0) this.#reached.push({ point, host, other: null, request });
+    if (!host || this.#listeners.size === 0) return;
+    this.#reached.push({ point, host, other: null, request, attempt: currentRun()?.attempt });
   }
 
   onStep(seen: SeenStep): void {

@@ -82,6 +82,7 @@ export class Process implements Runtime, Actor {
       onCaught: (error, from) => {
         if (this.#isAlive) setup.watcher.onCaught?.(error, from);
       },
+      onAttempt: setup.watcher.onAttempt,
       onSent: () => setup.kernel.noteMicrotasks(),
     };
     this.#kernel = setup.kernel;

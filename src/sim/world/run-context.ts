@@ -1,6 +1,7 @@
 /** Tracks which run, and which simulated process, the calling code belongs to. */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { WatchedAttempt } from '../../peer/runtime/runtime.ts';
 import { RealWorldError, type RefusedCall } from '../call-sites/real-world-error.ts';
 import type { Application } from './application.ts';
 import type { Stream } from './random.ts';
@@ -42,6 +43,8 @@ export interface Simulation {
 export interface Run {
   readonly clock?: Clock;
   readonly simulation?: Simulation | undefined;
+  /** The scheduled attempt whose work has led to the current code, if faults are aimed at it. */
+  readonly attempt?: WatchedAttempt;
   /** Whether the guards are suspended, because Node is reading modules for `load`. */
   isLinking?: boolean;
   readonly onViolation: ViolationListener | undefined;

@@ -25,21 +25,21 @@ test.each([
   ['set search_path to app', undefined],
   ['GET /orders', undefined],
 ])('the kind of %j is %s', (request, kind) => {
-  expect(new RecentWrites().add({}, request)).toBe(kind);
+  expect(new RecentWrites().kindOf({}, request)).toBe(kind);
 });
 
 test('a COMMIT is not named after a write outside its transaction', () => {
   const writes = new RecentWrites();
   const connection = {};
-  writes.add(connection, 'delete from orders');
-  expect(writes.add({}, 'commit')).toBeUndefined();
-  expect(writes.add(connection, 'begin; commit')).toBeUndefined();
+  writes.kindOf(connection, 'delete from orders');
+  expect(writes.kindOf({}, 'commit')).toBeUndefined();
+  expect(writes.kindOf(connection, 'begin; commit')).toBeUndefined();
 });
 
 test('a rare write gets its turn, until it is forgotten', () => {
   const writes = new RecentWrites();
-  for (const request of ['rare', ...Array(39).fill('common')]) writes.add({}, request);
+  for (const request of ['rare', ...Array(39).fill('common')]) writes.add(request);
   expect([writes.at(0), writes.at(1)]).toEqual(['rare', 'common']);
-  writes.add({}, 'common');
+  writes.add('common');
   expect([writes.at(0), writes.at(1)]).toEqual(['common', 'common']);
 });

@@ -5,6 +5,7 @@
  */
 
 import { unreachable } from '../../../protocol/model/assert.ts';
+import type { ScheduledRun } from '../../api/schedule.ts';
 import { traceRun } from '../../events/tracing.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
@@ -206,7 +207,7 @@ export class ScheduleRunner {
   /** Runs the work. Resolves as soon as the lock is lost, even if the work continues. */
   async #work(stepContext: StepContext, run: Attempt): Promise<Attempt> {
     const { calls, lifecycle, options, runtime, warner } = this.#context;
-    const { name, work } = this.#job;
+    const { name } = this.#job;
     const { attempt, fire, next } = run;
     const startedMs = runtime.monotonic();
     const tookMs = (): number => Math.round(runtime.monotonic() - startedMs);
@@ -218,7 +219,7 @@ export class ScheduleRunner {
     Object.defineProperty(argument, 'throwIfLost', { value: lock.throwIfLost });
     let working: Promise<unknown> | undefined;
     const start = (): unknown => {
-      working = Promise.resolve(work(argument));
+      working = Promise.resolve(this.#callWork(run, argument));
       return working;
     };
     const trace = { peer: options.id, name, kind: 'schedule', signal, due, attempt } as const;
@@ -238,6 +239,19 @@ export class ScheduleRunner {
       reminder.cancel();
       if (stepContext.manual !== null) stepContext.manual.result = result;
     }
+  }
+
+  /** Calls the work. The simulator wraps that call, so that it can aim faults at the attempt. */
+  #callWork(run: Attempt, argument: ScheduledRun): unknown {
+    const { mesh, runtime } = this.#context;
+    const { name: job, work } = this.#job;
+    const onAttempt = runtime.watcher?.onAttempt;
+    if (onAttempt === undefined) return work(argument);
+    const { attempt, fire: due, retries } = run;
+    const { leaseMs } = mesh.options;
+    const backoffMs = retryDelayOf(run) ?? 0;
+    const watched = { job, due, attempt, retries, backoffMs, leaseMs, signal: argument.signal };
+    return onAttempt(watched, () => work(argument));
   }
 
   /**

@@ -1,0 +1,177 @@
+/**
+ * Aims faults at the first occurrence of each schedule that has retries. Such a job may run only
+ * once in a scenario, and each fault costs it an attempt and a longer backoff. It therefore gets a
+ * few faults of its own, instead of those that a swarm aims at the service's other writes.
+ */
+
+import type { WatchedAttempt } from '../../peer/runtime/runtime.ts';
+import type { Host } from '../world/host.ts';
+import type { Kernel } from '../world/kernel.ts';
+import type { PointEvent } from '../world/point.ts';
+import type { Process } from '../world/process.ts';
+import { currentRun, runIn } from '../world/run-context.ts';
+import type { OutsideRequest } from '../world/tcp.ts';
+import type { Inject, JobStep, WritePosition } from './request-step.ts';
+
+/** A fourth failure would delay the job by a minute. */
+const faultedAttemptsMax = 3;
+
+/** Time that a pause allows for the takeover, even if a different fault delays it. */
+const takeoverLeases = 5;
+
+interface Occurrence {
+  readonly due: number;
+  /** The kinds of writes, in the order in which they first appeared. */
+  readonly kinds: string[];
+  /** The steps that have hit this occurrence. */
+  readonly used: Set<JobStep>;
+}
+
+interface Attempt extends WatchedAttempt {
+  readonly host: Host;
+  readonly process: Process;
+  readonly occurrence: Occurrence;
+  readonly startedAtUs: number;
+  writeCount: number;
+}
+
+interface Write extends WritePosition {
+  readonly attempt: Attempt;
+  readonly kind: string;
+}
+
+export class JobTriggers {
+  readonly #kernel: Kernel;
+  readonly #steps = new Map<JobStep, Inject>();
+  readonly #firstOccurrences = new Map<string, Occurrence>();
+  readonly #running = new Map<WatchedAttempt, Attempt>();
+  readonly #writes = new WeakMap<OutsideRequest, Write>();
+  #pause: { readonly of: Attempt; end(): void } | null = null;
+
+  constructor(kernel: Kernel) {
+    this.#kernel = kernel;
+  }
+
+  /** The host whose attempt is waiting to be overtaken by a retry. */
+  get pausedHost(): Host | undefined {
+    return this.#pause?.of.host;
+  }
+
+  arm(step: JobStep, inject: Inject): void {
+    this.#steps.set(step, inject);
+  }
+
+  isRunningOn(host: Host): boolean {
+    return [...this.#running.values()].some((attempt) => attempt.host === host && isLive(attempt));
+  }
+
+  /** Runs an attempt's work, so that its requests can be told from the process's other requests. */
+  run(host: Host, watched: WatchedAttempt, work: () => unknown): unknown {
+    const run = currentRun();
+    const { due, job, retries } = watched;
+    if (run === undefined || retries === 0) return work();
+    const occurrence = this.#firstOccurrences.get(job) ?? { due, kinds: [], used: new Set() };
+    this.#firstOccurrences.set(job, occurrence);
+    if (occurrence.due !== due) return work();
+    const startedAtUs = this.#kernel.nowUs;
+    const attempt = {
+      ...watched,
+      host,
+      process: host.process,
+      occurrence,
+      startedAtUs,
+      writeCount: 0,
+    };
+    this.#running.set(watched, attempt);
+    return runIn({ ...run, attempt: watched }, async () => {
+      try {
+        const result = await work();
+        if (isLive(attempt)) await this.#onSuccess(attempt);
+        return result;
+      } finally {
+        this.#running.delete(watched);
+      }
+    });
+  }
+
+  /** Counts a write, if an attempt has made it. @returns whether one has */
+  addWrite({ attempt: watched, request }: PointEvent, kind: string): boolean {
+    const attempt = watched && this.#running.get(watched);
+    if (attempt === undefined || request === undefined) return false;
+    const { kinds } = attempt.occurrence;
+    if (!kinds.includes(kind)) kinds.push(kind);
+    const position = { kinds: kinds.indexOf(kind), writes: attempt.writeCount++ };
+    this.#writes.set(request, { ...position, attempt, kind });
+    return true;
+  }
+
+  onRequest({ point, request }: PointEvent): void {
+    const write = request && this.#writes.get(request);
+    if (write === undefined) return;
+    const { attempt, kind } = write;
+    for (const step of this.#stepsFor(attempt)) {
+      const { aim, counts, nth } = step.when;
+      if (aim !== 'job write' || step.when.point !== point || write[counts] !== nth) continue;
+      if (step.act.do === 'pause') this.#pauseUntilOvertaken(step, write);
+      else this.#hit(step, attempt, kind);
+      return;
+    }
+  }
+
+  /** Crashes the process before it records the success, if the job has too few writes for a step. */
+  async #onSuccess(attempt: Attempt): Promise<void> {
+    const { occurrence, process, writeCount } = attempt;
+    if (this.#pause?.of.occurrence === occurrence) this.#pause.end();
+    const total: WritePosition = { kinds: occurrence.kinds.length, writes: writeCount };
+    const step = this.#stepsFor(attempt).find(({ when }) => {
+      return when.aim === 'job end' && total[when.counts] <= when.nth;
+    });
+    if (step === undefined) return;
+    // A fault begins between two turns, and never inside the process's own code.
+    const task = { kind: 'fault', actor: null, detail: step.act.do } as const;
+    this.#kernel.after(0, { ...task, run: () => process.isAlive && this.#hit(step, attempt) });
+    await new Promise<void>((resolve) => process.sleep(1, resolve));
+  }
+
+  /** Returns the steps that may still hit this attempt. They leave a retry for the other faults. */
+  #stepsFor(attempt: Attempt): JobStep[] {
+    const { occurrence, retries } = attempt;
+    const attemptsMax = Math.min(faultedAttemptsMax, Math.max(1, retries - 1));
+    if (attempt.attempt > attemptsMax || !isLive(attempt)) return [];
+    if (this.#pause !== null && this.#pause.of.occurrence !== occurrence) return [];
+    if (this.#pause?.of === attempt) return [];
+    return [...this.#steps.keys()].filter((step) => !occurrence.used.has(step));
+  }
+
+  /**
+   * Pauses an attempt just before its write, until a retry has succeeded or is paused in turn. The
+   * late write then follows that of the retry, which exposes both a missing fence and a write that
+   * is not idempotent. The pause has a limit, because a retry may need this process or its row lock.
+   */
+  #pauseUntilOvertaken(step: JobStep, { attempt, kind }: Write): void {
+    const { backoffMs, leaseMs, startedAtUs } = attempt;
+    this.#pause?.end();
+    const resume = this.#hit(step, attempt, kind);
+    if (resume === null) return;
+    const end = (): void => {
+      limit.isCanceled = true;
+      this.#pause = null;
+      resume();
+    };
+    const reachUs = this.#kernel.nowUs - startedAtUs;
+    const limitUs = (takeoverLeases * leaseMs + backoffMs) * 1_000 + 2 * reachUs;
+    const limit = this.#kernel.after(limitUs, { kind: 'fault', actor: null, detail: '', run: end });
+    this.#pause = { of: attempt, end };
+  }
+
+  #hit(step: JobStep, attempt: Attempt, write?: string): ReturnType<Inject> {
+    const { host, job, occurrence } = attempt;
+    occurrence.used.add(step);
+    const hit = { aim: 'job hit', job, attempt: attempt.attempt, write } as const;
+    return this.#steps.get(step)?.(host, hit) ?? null;
+  }
+}
+
+function isLive({ process, signal }: Attempt): boolean {
+  return process.isAlive && !signal.aborted;
+}
