@@ -4,10 +4,10 @@
  * or request waits forever on the stopped clock. Other code keeps its own globals, including fakes.
  */
 
-import { createHook } from 'node:async_hooks';
+import { type AsyncResource, createHook } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import { isInPlace, type Patch, unpatch } from '../node-apis/patch.ts';
-import { isLate, type Run, runIn, type Simulation } from '../world/run-context.ts';
+import { currentRun, isLate, type Run, runIn, type Simulation } from '../world/run-context.ts';
 import { detectEscapes } from './escapes.ts';
 
 /** The patches of the last installation. Empty while the guards are installed. */
@@ -19,7 +19,9 @@ const noAsyncId = -1;
 
 const hook = createHook({
   // Node reports only the callbacks of promises that were created under an `init` hook.
-  init() {},
+  init(_id, type, ...[, resource]: [number, object]) {
+    if (type === 'Test') leaveToRunner(resource as AsyncResource);
+  },
   before(id) {
     if (removed.length === 0 || runningId !== undefined) return;
     // Patching is slow, so consecutive late callbacks share one set of patches.
@@ -31,6 +33,20 @@ const hook = createHook({
     if (id === runningId) runningId = undefined;
   },
 });
+
+/**
+ * node:test calls a hook such as `t.after` in the context that registered it. After the run, that
+ * hook belongs to the test, and must not wait for the stopped clock.
+ */
+function leaveToRunner(test: AsyncResource): void {
+  const simulation = currentRun()?.simulation;
+  if (simulation === undefined) return;
+  const inScope = test.runInAsyncScope.bind(test);
+  test.runInAsyncScope = (call, self, ...args) => {
+    if (!simulation.hasEnded) return inScope(call, self, ...args);
+    return runIn(undefined, () => Reflect.apply(call, self, args));
+  };
+}
 
 /** Code that can still wake up refers to its simulation, through its async context. */
 let reachableCount = 0;

@@ -250,3 +250,19 @@ test("late code neither uses nor disturbs a later test's fake timers", async () 
     log(sleep === saved.sleep, setInterval === saved.setInterval);`);
   expect(output).toEqual(['passed', 'object', 'true true', 'true true']);
 });
+
+test.each([
+  ['the scenario', 'register()'],
+  ['a node', "sim.node('a').run(register)"],
+])('a node:test hook that %s registers runs in real time', async (_, registration) => {
+  const output = await outputOf(`
+    const { test } = await import('node:test');
+    const { stat } = await import('node:fs/promises');
+    test('first', async (t) => {
+      const register = () => t.after(() => sleep(1).then(() => stat('.')).then(() => log('cleaned')));
+      await runSim({}, async (sim) => ${registration});
+    });
+    test('second', () => log('next'));
+    setTimeout(() => process.exit(1), 20_000).unref();`);
+  expect(output.filter((line) => /^(cleaned|next)$/.test(line))).toEqual(['cleaned', 'next']);
+});
