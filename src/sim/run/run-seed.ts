@@ -44,6 +44,7 @@ export interface OneRun {
   readonly notices: ReadonlyMap<string, string>;
   /** Whether real timing in PostgreSQL has mattered, so that a rerun may differ. */
   readonly hasDatabaseRace: boolean;
+  readonly hasSeenRequest: boolean;
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
@@ -163,6 +164,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     faults: failure === null ? [] : placed.map((step) => describeStep(step, nameOf)),
     notices: runState.serviceChecks.notices,
     hasDatabaseRace: runState.hasDatabaseRace,
+    hasSeenRequest: runState.points.hasSeenRequest,
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,

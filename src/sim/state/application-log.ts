@@ -67,13 +67,6 @@ export class ApplicationLog implements WorldListener {
     if (this.#errors.push(entry) > errorsMax) this.#errors.splice(1, 1);
   }
 
-  onCrashAfterReset(): void {
-    const text =
-      'This failure followed an injected connection reset. Handle the error in your service, or ' +
-      'remove "resets" from swarm().';
-    this.#errors.push(this.#entry(() => text));
-  }
-
   onStep({ core, host, step: { input, outputs } }: SeenStep): void {
     let claims = this.#claims.get(core);
     if (input.type === 'acquire') {

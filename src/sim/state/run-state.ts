@@ -40,6 +40,8 @@ export interface RunStateFailure {
   readonly source: string;
   readonly error: unknown;
   readonly atMs: number;
+  /** Whether an injected reset is the likely cause. */
+  readonly isAfterReset?: boolean;
 }
 
 /** The inputs of one run. */
@@ -163,6 +165,7 @@ export class RunState {
     const instance = this.discovery?.enroll(setup.name, setup.peer.zone ?? setup.name, lagMs);
     const host = this.world.add({ ...setup, instance });
     host.onAttempt = (attempt, work) => this.faultSchedule.runAttempt(host, attempt, work);
+    host.onWarning = (warning) => this.serviceChecks.onWarning(host, warning);
     this.hosts.push(host);
     return host;
   }
@@ -170,12 +173,11 @@ export class RunState {
   /** Fails the run. Only the first failure is reported. */
   fail(source: string, error: unknown): void {
     if (this.#failure !== null) return;
-    this.#failure = { source, error, atMs: this.nowMs };
-    this.#recorder?.onViolation(source, messageOf(error));
     const host = this.hosts.findIndex(({ name }) => source === `node ${name}`);
-    const resetAtUs = this.faultSchedule.resetAtUs.get(host);
-    if (resetAtUs === undefined || isAssertion(error)) return;
-    if (this.world.kernel.nowUs < resetAtUs + afterResetUs) this.applicationLog.onCrashAfterReset();
+    const resetAtUs = this.faultSchedule.resetAtUs.get(host) ?? -Infinity;
+    const isAfterReset = this.world.kernel.nowUs < resetAtUs + afterResetUs && !isAssertion(error);
+    this.#failure = { source, error, atMs: this.nowMs, ...(isAfterReset && { isAfterReset }) };
+    this.#recorder?.onViolation(source, messageOf(error));
   }
 
   /** Starts the fault schedule. */

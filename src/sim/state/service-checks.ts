@@ -1,5 +1,6 @@
 /** Detects mistakes in a service that the simulation would otherwise hide, or silently correct. */
 
+import type { PeerWarning } from '../../peer/api/events.ts';
 import { printable } from '../../peer/api/printable.ts';
 import { messageOf } from '../../peer/api/thrown-values.ts';
 import { describeValue } from '../../peer/api/words.ts';
@@ -58,6 +59,12 @@ export class ServiceChecks implements WorldListener {
   onWorkError({ name }: Host, error: unknown): void {
     if (this.hasHadFault) return;
     this.#notice('work', `a job or worker on ${name} threw before any fault: ${messageOf(error)}`);
+  }
+
+  /** This is only a notice, because correct work can also be slow to stop. */
+  onWarning({ name }: Host, { message, type }: PeerWarning): void {
+    if (type !== 'ignored-signal') return;
+    this.#notice('signal', `work on ${name} ignored its signal: ${message}`);
   }
 
   /** Checks the options that would apply in production. The simulated peer does not use them. */

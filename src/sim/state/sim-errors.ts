@@ -66,6 +66,8 @@ export interface SimFailureDetails {
   readonly cause: unknown;
   /** Lines from `sim.log()`, faults, lost locks and job errors, with nearby requests and grants. */
   readonly notes?: readonly string[];
+  /** @internal What to do about the failure. The message shows it before the faults and the log. */
+  readonly advice?: readonly string[];
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
@@ -137,7 +139,7 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
     this.at = details.at;
     this.events = details.events;
     this.faults = details.faults;
-    this.notes = details.notes ?? [];
+    this.notes = [...(details.advice ?? []), ...(details.notes ?? [])];
     this.repeat = details.repeat;
     this.seed = details.seed;
     this.source = details.source;
@@ -146,12 +148,13 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
 }
 
 function messageOf(details: SimFailureDetails): string {
-  const { at, cause, events, faults, notes = [], repeat, seed, source } = details;
+  const { advice = [], at, cause, events, faults, notes = [], repeat, seed, source } = details;
   // Protocol events explain only the failure of a built-in check.
   const isCheck = !/^(scenario|node .*|hang|real world|twice)$/.test(source);
   const what = isError(cause) ? cause.message : String(cause);
   return [
     `Seed ${seed} failed after ${formatMs(at)} (${source}): ${what}`,
+    ...advice,
     ...(faults.length > 0 ? ['Faults:', ...indented(faults)] : []),
     ...(notes.length > 0 ? ['Log and requests:', ...indented(notes)] : []),
     ...(isCheck && events.length > 0 ? ['Last events:', ...indented(events.slice(-shownMax))] : []),

@@ -1,5 +1,6 @@
 /** Simulates one node of the mesh: a machine whose process runs a real `MeshPeer`. */
 
+import type { PeerWarning } from '../../peer/api/events.ts';
 import type { PeerOptions } from '../../peer/api/options.ts';
 import type { Peer } from '../../peer/api/peer.ts';
 import { MeshPeer } from '../../peer/mesh-peer.ts';
@@ -105,6 +106,7 @@ export class Host {
   onExit: (how: string) => void = () => {};
   /** Called with each application error that the peer has caught. */
   onCaught: StepWatcher['onCaught'];
+  onWarning: (warning: PeerWarning) => void = () => {};
   /** Runs the work of each scheduled attempt. */
   onAttempt: NonNullable<StepWatcher['onAttempt']> = (_attempt, work) => work();
   readonly #world: HostWorld;
@@ -194,7 +196,10 @@ export class Host {
     process.application.peer = peer;
     process.application.onExit = (how) => process.isAlive && this.onExit(how);
     // A warning may reach the application without a core step.
-    peer.on('warning', () => this.#world.kernel.noteMicrotasks());
+    peer.on('warning', (warning) => {
+      this.#world.kernel.noteMicrotasks();
+      if (process.isAlive) this.onWarning(warning);
+    });
     peer.on('close', (error) => {
       if (!process.isAlive) return;
       this.#peer = null;

@@ -120,6 +120,8 @@ export class Points implements WorldListener {
    * last check and the request. It is off until needed, because the task changes a seed's events.
    */
   defersRequests = false;
+  /** Whether a node has made a request, at which a fault could be aimed. */
+  hasSeenRequest = false;
   readonly #listeners = new Set<PointListener>();
   #reached: PointEvent[] = [];
 
@@ -134,6 +136,7 @@ export class Points implements WorldListener {
 
   /** Notes a point that is not a step of the core. */
   reach(point: Point, host: Host | undefined, request: OutsideRequest): void {
+    this.hasSeenRequest = true;
     if (!host || this.#listeners.size === 0) return;
     this.#reached.push({ point, host, other: null, request, attempt: currentRun()?.attempt });
   }

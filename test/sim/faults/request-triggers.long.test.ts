@@ -70,7 +70,7 @@ test.each([
 ])('the report of %s names "resets": %s', async (_name, isNamed, onError) => {
   const scenario = repeating(({ request }) => request(() => {}).catch(onError));
   const { message } = await errorOf(runSim(resets, scenario));
-  expect(message.includes('remove "resets"')).toBe(isNamed);
+  expect(/remove "resets".*\nFaults:/.test(message)).toBe(isNamed);
 });
 
 /** Returns an id without digits, which the simulator cannot tell from a table's name. */

@@ -1,0 +1,121 @@
+/** A swarm finds the bugs of a job that runs once, in an idle service and in a busy one. */
+
+import assert from 'node:assert/strict';
+import nodeConsole from 'node:console';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { runSim, swarm } from '../../../src/sim/index.ts';
+import { errorOf } from '../../support/waiting.ts';
+
+const faults = swarm({ for: 20_000, requests: true, resets: true });
+const startTime = new Date('2026-01-01T02:59:55Z');
+const options = { peer: { lease: 1_000 }, checks: false, faults, startTime };
+const tenSeeds = Array.from({ length: 10 }, (_, index) => 507 + index);
+const accounts = ['a', 'b', 'c'];
+
+beforeEach(() => {
+  vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
+});
+
+/** Each job must add each account to `rows` once. */
+const jobs = {
+  async 'an unfenced write'(request, rows, signal) {
+    for (const account of accounts) {
+      if (await request(() => rows.includes(account), 'select 1')) continue;
+      signal.throwIfAborted();
+      await request(() => rows.push(account), 'insert into invoices');
+    }
+  },
+  async 'a write that is not idempotent'(request, rows) {
+    for (const table of 'uvwxyz') await request(() => {}, `delete from ${table}`);
+    await request(() => rows.push(...accounts), 'POST /invoices');
+  },
+  async 'an unsafe retry'(request, rows) {
+    await request(() => {}, 'insert into runs');
+    for (const account of accounts) {
+      const retry = () => request(() => rows.push(account), 'insert into invoices');
+      await insertOnce(request, rows, account).catch(retry);
+    }
+  },
+};
+
+function insertOnce(request, rows, account) {
+  return request(() => rows.includes(account) || rows.push(account), 'insert into invoices');
+}
+
+async function correctJob(request, rows) {
+  for (const account of accounts) await insertOnce(request, rows, account);
+}
+
+function scenarioOf(job, { isBusy = false, schedule = {} } = {}) {
+  return async (sim) => {
+    const rows = [];
+    let isDone = false;
+    for (const node of sim.nodes) {
+      void node.run(async ({ peer, sleep }) => {
+        const request = (act, label) => sim.request(act, label);
+        const work = ({ signal }) => job(request, rows, signal).then(() => (isDone = true));
+        const settings = { retries: 10, catchUp: 3_600_000, ...schedule };
+        peer.schedule('nightly', '0 3 * * *', work, settings);
+        for (; isBusy; await sleep(200))
+          await request(() => {}, 'insert into invoices').catch(() => {});
+      });
+    }
+    await sim.until(() => isDone, { timeout: 600_000 });
+    await sim.sleep(7_000);
+    assert.deepEqual(rows.toSorted(), accounts, 'billed twice');
+  };
+}
+
+test.each(Object.keys(jobs).flatMap((bug) => [false, true].map((isBusy) => [bug, isBusy])))(
+  'ten consecutive seeds find %s (other traffic: %s)',
+  async (bug, isBusy) => {
+    const run = runSim(
+      { ...options, seeds: tenSeeds, shrink: false },
+      scenarioOf(jobs[bug], { isBusy }),
+    );
+    await expect(run).rejects.toThrow('billed twice');
+  },
+);
+
+test('a correct job finishes in each seed, and each run is deterministic', async () => {
+  const report = await runSim({ ...options, seeds: tenSeeds, twice: true }, scenarioOf(correctJob));
+  expect(report.seeds).toBe(10);
+});
+
+test('a job with one retry keeps it', async () => {
+  const only = swarm({ for: 1, kinds: ['pause'], requests: true, resets: true });
+  const scenario = scenarioOf(correctJob, { schedule: { retries: 1 } });
+  expect((await runSim({ ...options, faults: only, seeds: tenSeeds }, scenario)).seeds).toBe(10);
+});
+
+test('a late write is shrunk to one pause, named and replayed, despite a long retryDelay', async () => {
+  const scenario = scenarioOf(jobs['an unfenced write'], { schedule: { retryDelay: 15_000 } });
+  const seeds = { ...options, seeds: [510] };
+  const failure = await errorOf(runSim(seeds, scenario));
+  expect(failure.faults).toEqual([
+    expect.stringMatching(
+      /^job "nightly", attempt 1, request made \(insert into invoices\): . is paused/,
+    ),
+  ]);
+  const replay = runSim({ ...seeds, replay: failure.token }, scenario);
+  await expect(replay).rejects.toMatchObject({ at: failure.at, faults: failure.faults });
+});
+
+test('a job without requests crashes before its success is recorded', async () => {
+  const scenario = scenarioOf(async (_request, rows) => rows.push(...accounts));
+  const failure = await errorOf(runSim({ ...options, seeds: [510] }, scenario));
+  expect(failure.faults).toEqual([expect.stringMatching(/attempt 1, work finished: . crashes/)]);
+});
+
+test("a frequent job's later occurrences get the ordinary faults", async () => {
+  const resets = swarm({ for: 20_000, kinds: [], resets: true });
+  const hit = new Set();
+  await runSim({ ...options, faults: resets }, async (sim) => {
+    await sim.node('a').run(({ peer, request }) => {
+      const work = ({ due }) => request(() => {}).catch(() => hit.add(+due));
+      peer.schedule('frequent', 1_000, work, { retries: 2 });
+    });
+    await sim.sleep(20_000);
+  });
+  expect(hit.size).toBeGreaterThan(5);
+});
