@@ -120,14 +120,20 @@ test.each(blocksOf('page'))('$path:$line serves the dashboard', ({ code }) => {
   return runInMesh((serve + visit).replaceAll('7480', '8080'), inFolder);
 });
 
-test('the vitest example passes, and fails without its fencing check', async () => {
-  const code = inLanguage('js').find((it) => it.code.includes('// the fence'))?.code ?? '';
-  const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
-  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
-  expect((await runNode('prices.test.mjs', code, args)).stdout).toContain('1 passed');
-  const careless = runNode('prices.test.mjs', code.replace(/.*\/\/ the fence\n/, ''), args);
-  await expect(careless).rejects.toThrow('To reproduce: LOCKMESH_SIM_REPLAY=');
-});
+test.each(['the fence', 'the unique index'])(
+  'the vitest example passes, and fails without %s',
+  async (mark) => {
+    const blocks = inLanguage('js').map(({ code }) => code);
+    const [imports = ''] = blocks.find((it) => it.includes('// the fence'))?.split('\n\n') ?? [];
+    const block = blocks.find((it) => it.includes(`// ${mark}`)) ?? '';
+    const code = `${imports}\n${block.replace(imports, '')}`;
+    const config = join(root, 'examples/simulate-vitest/vitest.config.ts');
+    const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', '--root=.', '-c', config];
+    expect((await runNode('example.test.mjs', code, args)).stdout).toContain('1 passed');
+    const careless = runNode('example.test.mjs', code.replace(RegExp(`.*// ${mark}\n`), ''), args);
+    await expect(careless).rejects.toThrow('To reproduce: LOCKMESH_SIM_REPLAY=');
+  },
+);
 
 test('the test of an unchanged service passes in the billing example', async () => {
   const { code } = inLanguage('js').find((it) => it.code.includes('sim.postgres'));

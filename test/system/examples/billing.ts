@@ -1,6 +1,6 @@
 /**
- * `npm run test:billing`: the manual's recipe finds ten bugs in examples/billing within five seeds
- * each, and passes the correct service. It starts a private PostgreSQL server.
+ * `npm run test:billing`: the manual's recipe finds twelve bugs in examples/billing within ten
+ * seeds each, and passes the correct service. It starts a private PostgreSQL server.
  */
 
 import assert from 'node:assert/strict';
@@ -24,6 +24,9 @@ interface Bug {
 const commit = 'await commit(payment, token);';
 const check = 'if ((await balanceOf(payer)) < amount) return null;';
 const lock = 'return peer.withLock([payer, payee], transfer, { timeout: 5_000 });';
+const insert = 'await insert.onConflict((conflict) => conflict.doNothing()).execute();';
+const skipIfBilled = `const billed = db.selectFrom('invoices').select('id');
+  if (await billed.where('account', '=', account).executeTakeFirst()) continue;`;
 const noFence = { 'and fence =': 'and 0::bigint <' };
 const inPayments = { file: 'payments.mjs', symptom: /overdrawn/ };
 
@@ -78,6 +81,24 @@ const bugs: Readonly<Record<string, Bug>> = {
     edits: { 'due.toISOString()': 'crypto.randomUUID()' },
     symptom: /billed twice/,
   },
+  'an unfenced job': {
+    file: 'invoices.mjs',
+    edits: {
+      'due.toISOString()': 'crypto.randomUUID()',
+      [insert]: `${skipIfBilled} signal.throwIfAborted(); await insert.execute();`,
+    },
+    symptom: /billed twice/,
+  },
+  // The unique ID stops the job's own retries, but not this one.
+  'an unsafe retry in a job': {
+    file: 'invoices.mjs',
+    edits: {
+      [insert]: `${insert.replace(';', '')}.catch(() => {
+        return db.insertInto('invoices').values({ id: crypto.randomUUID(), account }).execute();
+      });`,
+    },
+    symptom: /billed twice/,
+  },
   // The service assumes that a transaction which throws has been rolled back.
   'a retry after a lost COMMIT response': {
     ...inPayments,
@@ -119,8 +140,8 @@ async function withBug<T>({ edits, file }: Bug, use: (copy: string) => Promise<T
 }
 
 /** @returns the first seed that finds the bug */
-async function find(copy: string, { symptom }: Bug): Promise<number> {
-  const options = { seeds: 5, shrink: false, twice: false };
+async function find(copy: string, { symptom }: Bug, seeds: number): Promise<number> {
+  const options = { seeds, shrink: false, twice: false };
   const failure = await simulate(copy, options).catch((error) => error);
   assert(failure instanceof SimFailure, `No seed found the bug with the symptom ${symptom}`);
   assert.match(String(failure.cause), symptom);
@@ -158,8 +179,10 @@ const cases: Cases = {
   },
 };
 for (const [name, bug] of Object.entries(bugs)) {
+  // Ten consecutive seeds visit each of a job's writes.
+  const seedsMax = bug.symptom.test('billed twice') ? 10 : 5;
   cases[`the test finds ${name}`] = async () => {
-    console.log(`Seed ${await withBug(bug, (copy) => find(copy, bug))} fails`);
+    console.log(`Seed ${await withBug(bug, (copy) => find(copy, bug, seedsMax))} fails`);
   };
   if (!manualBugs.includes(name)) continue;
   cases[`the manual's test finds ${name}`] = async () => {
