@@ -49,7 +49,7 @@ export class FaultSteps {
     this.#isOver = true;
   }
 
-  /** Returns what a failure report lists for a step. Most services have no job for a job's step. */
+  /** Returns what a failure report lists for a step. It omits a job's step that never fired. */
   versionsOf(step: FaultStep): readonly FaultStep[] {
     return this.#placed.get(step) ?? (isJobStep(step) ? [] : [step]);
   }

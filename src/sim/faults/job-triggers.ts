@@ -1,6 +1,6 @@
 /**
  * Aims faults at the first occurrence of each schedule that has retries. Such a job may run only
- * once in a scenario, and each fault costs it an attempt and a longer backoff. It therefore gets a
+ * once in a scenario, and a fault can cost it an attempt and a longer backoff. It therefore gets a
  * few faults of its own, instead of those that a swarm aims at the service's other writes.
  */
 

@@ -46,26 +46,32 @@ export const requestResets: Strategy = (sampler) => {
   ];
 };
 
+/** The positions of a job's writes at which a seed aims its first pause and its reset. */
+interface JobTarget {
+  readonly counts: keyof WritePosition;
+  readonly pause: number;
+  readonly reset: number;
+}
+
 /**
- * The write at which each of ten consecutive seeds starts its faults in a job. Most jobs have few
- * kinds of writes and repeat them in a loop, so the first positions come up more often.
+ * The targets of nine in ten consecutive seeds. Most jobs have few kinds of writes and repeat them
+ * in a loop, so the first positions come up more often.
  */
-const jobTargets: readonly (readonly [keyof WritePosition, number | 'later'])[] = [
-  ['kinds', 0],
-  ['kinds', 4],
-  ['writes', 1],
-  ['kinds', 2],
-  ['kinds', 8],
-  ['writes', 0],
-  ['kinds', 1],
-  ['kinds', 6],
-  ['writes', 2],
-  ['kinds', 'later'],
+const jobTargets: readonly JobTarget[] = [
+  { counts: 'kinds', pause: 0, reset: 1 },
+  { counts: 'kinds', pause: 4, reset: 5 },
+  { counts: 'writes', pause: 1, reset: 2 },
+  { counts: 'kinds', pause: 2, reset: 3 },
+  { counts: 'kinds', pause: 8, reset: 4 },
+  { counts: 'writes', pause: 0, reset: 0 },
+  { counts: 'kinds', pause: 1, reset: 2 },
+  { counts: 'kinds', pause: 6, reset: 0 },
+  { counts: 'writes', pause: 2, reset: 2 },
 ];
 
 /** Pauses two attempts of a job at consecutive writes, or crashes it if it has fewer writes. */
 export function aroundJobWrites(seed: number): JobStep[] {
-  const { counts, nth } = jobTargetOf(seed);
+  const { counts, pause: nth } = jobTargetOf(seed);
   const when = { aim: 'job write', point: 'request made', host: null, counts } as const;
   const pause: Fault = { do: 'pause', host: 0, forMs: 0 };
   const crash: Fault = {
@@ -82,21 +88,19 @@ export function aroundJobWrites(seed: number): JobStep[] {
   ];
 }
 
-/** Resets one of the two writes of `aroundJobWrites`. The choice alternates every ten seeds. */
+/** Resets the connection of a job's write, after the write has left. */
 export function jobWriteReset(seed: number): JobStep {
-  const { counts, nth, round } = jobTargetOf(seed);
-  const offset = (round + seed) % 2;
+  const { counts, reset: nth } = jobTargetOf(seed);
   return {
-    when: { aim: 'job write', point: 'request sent', host: null, counts, nth: nth + offset },
+    when: { aim: 'job write', point: 'request sent', host: null, counts, nth },
     act: { do: 'storm', host: 0, isRequest: true },
   };
 }
 
-function jobTargetOf(seed: number): { counts: keyof WritePosition; nth: number; round: number } {
-  const round = Math.floor(seed / jobTargets.length);
-  const [counts, nth] = jobTargets[seed % jobTargets.length] ?? ['kinds', 0];
-  // In 100 seeds, the later positions cover the kinds from the 11th to the 30th.
-  return { counts, round, nth: nth === 'later' ? 10 + 2 * (round % 10) : nth };
+function jobTargetOf(seed: number): JobTarget {
+  // Every tenth seed moves on to later kinds of writes.
+  const round = Math.floor(seed / 10) % 10;
+  return jobTargets[seed % 10] ?? { counts: 'kinds', pause: 10 + 2 * round, reset: 6 + round };
 }
 
 function perLease({ healAtMs, mesh }: FaultSampler, rate: number): number {

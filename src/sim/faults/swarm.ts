@@ -58,9 +58,10 @@ export interface SwarmOptions {
    * `insert into payments` or `POST /charges`, and spare a process for 500 ms after it calls
    * `load`. They need `pause` or `crash` in `kinds`.
    *
-   * The first occurrence of a schedule with `retries` gets its own faults. An attempt is paused just
-   * before a write, until a retry has overtaken it. Any ten consecutive seeds visit the job's first
-   * ten distinct writes. These faults fail up to three attempts, which adds up to 21 s of backoff.
+   * The first occurrence of a schedule with `retries` gets its own faults. An attempt is paused
+   * just before a write, until a retry has overtaken it. With at least four `retries`, any ten
+   * consecutive seeds visit the job's first ten distinct writes. These faults fail up to three
+   * attempts, so wait for the job instead of a fixed time.
    *
    * @default false
    */

@@ -20,6 +20,7 @@ const noAsyncId = -1;
 const hook = createHook({
   // Node reports only the callbacks of promises that were created under an `init` hook.
   init(_id, type, ...[, resource]: [number, object]) {
+    // `Test` is the name of node:test's async resources.
     if (type === 'Test') leaveToRunner(resource as AsyncResource);
   },
   before(id) {

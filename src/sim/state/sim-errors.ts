@@ -103,7 +103,10 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   override readonly name = 'SimFailure';
   /** A stable error code. Check this instead of the message, which may change. */
   readonly code = 'ERR_SIM_FAILURE';
-  /** Lines from `sim.log()`, faults, lost locks and job errors, with nearby requests and grants. */
+  /**
+   * Lines from `sim.log()`, faults, lost locks and job errors, with nearby requests and grants. Any
+   * advice comes first.
+   */
   readonly notes: readonly string[];
   /** The time of the failure, in milliseconds of virtual time. */
   readonly at: number;

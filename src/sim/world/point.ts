@@ -136,7 +136,7 @@ export class Points implements WorldListener {
 
   /** Notes a point that is not a step of the core. */
   reach(point: Point, host: Host | undefined, request: OutsideRequest): void {
-    this.hasSeenRequest = true;
+    this.hasSeenRequest ||= host !== undefined;
     if (!host || this.#listeners.size === 0) return;
     this.#reached.push({ point, host, other: null, request, attempt: currentRun()?.attempt });
   }

@@ -29,6 +29,10 @@ const jobs = {
     for (const table of 'uvwxyz') await request(() => {}, `delete from ${table}`);
     await request(() => rows.push(...accounts), 'POST /invoices');
   },
+  async 'an unsafe retry of the only write'(request, rows) {
+    const insert = () => request(() => rows.length > 0 || rows.push(...accounts), 'POST /invoices');
+    await insert().catch(() => request(() => rows.push(...accounts), 'POST /invoices'));
+  },
   async 'an unsafe retry'(request, rows) {
     await request(() => {}, 'insert into runs');
     for (const account of accounts) {

@@ -3,13 +3,13 @@
 import nodeConsole from 'node:console';
 import { expect, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/index.ts';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim, swarm } from '../../../src/sim/index.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
 
 /** @returns the notices */
-async function simulate(program) {
+async function simulate(program, options = {}) {
   const warn = vi.spyOn(nodeConsole, 'warn').mockImplementation(() => {});
-  await runSim({ seeds: 2 }, async (sim) => {
+  await runSim({ seeds: 2, ...options }, async (sim) => {
     for (const node of sim.nodes) void node.run(program);
     await sim.sleep(3_000);
   });
@@ -28,8 +28,24 @@ test.each([
       return peer.withLock('x', () => sleep(900), { maxHold: 500 }).catch(() => process.exit(1));
     },
   ],
+  [
+    'ignored its signal',
+    ({ peer, sleep }) => {
+      const options = { maxHold: 200, retries: 1, retryDelay: 100 };
+      peer.schedule('slow', 1_000, () => sleep(5_000), options);
+    },
+  ],
 ])('one notice mentions "%s"', async (text, program) => {
   expect(await simulate(program)).toEqual([expect.stringContaining(text)]);
+});
+
+test.each([
+  [1, () => {}],
+  [0, ({ request }) => request(() => {}).catch(() => {})],
+])('aimed faults cause a notice only if no seed makes a request (%i)', async (count, program) => {
+  const faults = swarm({ for: 1_000, kinds: [], resets: true });
+  const notices = await simulate(program, { faults });
+  expect(notices).toEqual(Array(count).fill(expect.stringContaining('no node made a request')));
 });
 
 test.each([
