@@ -30,9 +30,8 @@
 
 import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
-import { type Contact, isListed, type Query } from './contacts.ts';
+import { type Contact, freshReports, isListed, type Query } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
-import { hasHiddenRival } from './reachability.ts';
 import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
 import { delayOpeningUntil } from './step-time.ts';
 import { Survivors } from './survivors.ts';
@@ -405,6 +404,20 @@ export class Bootstrap {
     const counts = { refusing: refusing.length, listed: listed.length + 1, addresses };
     return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
   }
+}
+
+/**
+ * Returns whether the other peers' reports suggest that a peer runs at a refusing address, behind a
+ * firewall. If this peer took that refusal for an exit, it could cause split brain (rule 13.8).
+ */
+function hasHiddenRival(contacts: readonly Contact[], now: number): boolean {
+  const reports = freshReports(contacts, now);
+  const named = reports.map(({ firstInLine }) => firstInLine);
+  // A blocked peer yields only to one that reaches every address.
+  const hasYielded = reports.some(({ leads, wait }) => !leads && wait?.code === 'silent-address');
+  return contacts.some(({ address, result }) => {
+    return result?.kind === 'refuses' && (hasYielded || named.includes(address));
+  });
 }
 
 /**

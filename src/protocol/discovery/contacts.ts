@@ -148,3 +148,7 @@ export function unlist(contact: Contact): void {
 export function isHeard({ heardAt }: Contact, now: number): boolean {
   return now - heardAt <= freshMs;
 }
+
+export function freshReports(contacts: readonly Contact[], now: number): readonly Report[] {
+  return contacts.flatMap((it) => (it.report && isHeard(it, now) ? it.report : []));
+}

@@ -6,7 +6,7 @@
 
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import { type Contact, type Contacts, isHeard } from './contacts.ts';
+import { type Contacts, freshReports } from './contacts.ts';
 import { Lockouts } from './lockouts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import {
@@ -153,24 +153,6 @@ export function reportLine(
   const line = heard.filter((report) => report.leads && report.wait?.code !== 'refusing-addresses');
   const firstInLine = line.length > 1 && line.sort(byPlaceInLine)[0]?.address;
   return { leads: isInLine && !yields, ...(firstInLine && { firstInLine }) };
-}
-
-/**
- * Returns whether the other peers' reports suggest that a peer runs at a refusing address, behind a
- * firewall. If this peer took that refusal for an exit, it could cause split brain.
- */
-export function hasHiddenRival(contacts: readonly Contact[], now: number): boolean {
-  const reports = freshReports(contacts, now);
-  const named = reports.map(({ firstInLine }) => firstInLine);
-  // A blocked peer yields only to one that reaches every address.
-  const hasYielded = reports.some(({ leads, wait }) => !leads && wait?.code === 'silent-address');
-  return contacts.some(({ address, result }) => {
-    return result?.kind === 'refuses' && (hasYielded || named.includes(address));
-  });
-}
-
-function freshReports(contacts: readonly Contact[], now: number): readonly Report[] {
-  return contacts.flatMap((it) => (it.report && isHeard(it, now) ? it.report : []));
 }
 
 /** Returns whether every peer has had a lease to link to the voters. */
