@@ -316,9 +316,14 @@ export class Bootstrap {
     const isListOld = survey.listSerial <= this.#sinceSerial;
     if (isListOld && this.#options.platform.hasUnlistedPeers) return { step: 'list' };
     const haveResigned = contacts.every((it) => this.hasResigned(it, gathered));
-    if (haveResigned) announcement.resignedAt ??= now;
+    const firewall = this.#firewallIn(survey);
+    // A rival behind a firewall shows only in the reports of the peers that both reach. They need
+    // time to hear it, so the wait of one lease restarts once they respond again (rule 13.8).
+    if (firewall !== null) announcement.resignedAt = null;
+    else if (haveResigned) announcement.resignedAt ??= now;
     // An address that is first listed during the wait of one lease must respond too.
     const objection =
+      firewall ??
       this.#oldLocksIn(announcement, survey) ??
       (haveResigned ? this.#reasonToWaitIn(survey) : asking);
     if (objection !== null) {
@@ -378,10 +383,16 @@ export class Bootstrap {
     return now < opensAt ? waitUntil('old-locks', opensAt, now) : null;
   }
 
-  #reasonToWaitIn({ booting, contacts, now, stopped }: Survey): Progress | null {
+  #reasonToWaitIn(survey: Survey): Progress | null {
+    const { contacts } = survey;
     // Peers announce before their final queries, so at least one of two rivals sees the other
     // (rule 13.4).
     if (contacts.some(({ report }) => report?.isFounding)) return asking;
+    return this.#firewallIn(survey);
+  }
+
+  /** Returns a reason to wait if the refusals may come from a firewall, and not from exits. */
+  #firewallIn({ booting, contacts, now, stopped }: Survey): Progress | null {
     if (hasHiddenRival(contacts, now)) return asking;
     // A firewall that refuses connections would give each instance its own mesh. This peer and the
     // responding addresses together must therefore outnumber the refusing addresses (rule 13.8).
