@@ -41,6 +41,8 @@
  *
  *     cut a · mend a                make a unresponsive to all other peers, or reconnect it
  *     drop a b · reject a b         a firewall drops or refuses connections between a and b
+ *     accept a b                    removes that firewall
+ *     timeout a b                   a's link to b has timed out
  *     nolinks a [no]                a responds to queries, but cannot link; `no` reverts this
  *     note a · late a b             save a's discovery report, and deliver it to b later
  *     mute x y · mute list          delay the results of queries to x and y, or of lookups
@@ -174,6 +176,10 @@ class Player {
     else if (command === 'leave') set({ isLeaving: true });
     else if (command === 'drop' || command === 'reject')
       this.#firewall.set(`${id} ${more}`, command).set(`${more} ${id}`, command);
+    else if (command === 'accept')
+      for (const pair of [`${id} ${more}`, `${more} ${id}`]) this.#firewall.delete(pair);
+    else if (command === 'timeout')
+      this.#tell(this.#peer(id), { type: 'timed-out', address: more, peer: peerId(more) });
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));

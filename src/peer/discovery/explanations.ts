@@ -1,5 +1,6 @@
 /** Explains what discovery is waiting for and how to fix it, for logs, errors and tools. */
 
+import { refusedAfterTimeout } from '../../protocol/discovery/timed-out-voters.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { Wait } from '../../protocol/discovery/report.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
@@ -256,6 +257,12 @@ export function unresponsiveFix(
     return (
       'Check whether that peer is being flooded with connections. If the traffic is expected, ' +
       'raise the limits.strangersMax option on that peer'
+    );
+  }
+  if (cause === refusedAfterTimeout) {
+    return (
+      'If a firewall or network policy rejects the port, open it. If the instance has stopped, ' +
+      'start it again or remove its address from discovery'
     );
   }
   const isUnreachable = cause === 'timeout' || cause === 'no-route';

@@ -67,6 +67,8 @@ export type DiscoveryInput =
   /** `isEmpty` means that the discovery source reported "no such name". */
   | { readonly type: 'list-failed'; readonly detail: string; readonly isEmpty?: boolean }
   | { readonly type: 'result'; readonly address: string; readonly result: Result }
+  /** The link to the peer at `address` has timed out, and was not closed by that peer. */
+  | { readonly type: 'timed-out'; readonly address: string; readonly peer: PeerId }
   /** A query from another peer. The response is this peer's report from before this step. */
   | { readonly type: 'asked'; readonly report: Report };
 

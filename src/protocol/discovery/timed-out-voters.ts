@@ -1,0 +1,40 @@
+/**
+ * Remembers the voters whose links have timed out. An exit closes a peer's links, so a refusal at
+ * such an address comes from a firewall or a reboot, and this peer cannot tell which (rule 13.8).
+ */
+
+import type { PeerId } from '../model/ids.ts';
+import type { OwnState } from './own-state.ts';
+import { type Result, votersIn } from './report.ts';
+
+/** The `cause` of a refusal that counts as unresponsive. */
+export const refusedAfterTimeout = 'refused-after-timeout';
+
+export class TimedOutVoters {
+  readonly #byAddress = new Map<string, PeerId>();
+
+  add(address: string, peer: PeerId): void {
+    this.#byAddress.set(address, peer);
+  }
+
+  /**
+   * Forgets the peers that are linked again or have no vote, and the containers that have stopped.
+   * A peer without a mesh forgets no voter, because the old mesh may still be running.
+   */
+  review({ linkedIds, mesh }: OwnState, stopped: readonly string[]): void {
+    for (const [address, peer] of this.#byAddress) {
+      const hasNoVote = mesh !== null && !votersIn(mesh.state).includes(peer);
+      if (hasNoVote || linkedIds.has(peer) || stopped.includes(address)) {
+        this.#byAddress.delete(address);
+      }
+    }
+  }
+
+  /** Returns the result that counts for the address. Any peer's response ends the doubt. */
+  interpret(address: string, result: Result): Result {
+    if (result.kind === 'answers') this.#byAddress.delete(address);
+    if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;
+    const detail = "the voter's link timed out, and its address now refuses connections";
+    return { kind: 'silent', detail, cause: refusedAfterTimeout };
+  }
+}
