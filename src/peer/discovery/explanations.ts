@@ -1,8 +1,8 @@
 /** Explains what discovery is waiting for and how to fix it, for logs, errors and tools. */
 
-import { refusedAfterTimeout } from '../../protocol/discovery/timed-out-voters.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
 import type { Wait } from '../../protocol/discovery/report.ts';
+import { refusedAfterTimeout } from '../../protocol/discovery/timed-out-voters.ts';
 import { unreachable } from '../../protocol/model/assert.ts';
 import { describeList, describeMs } from '../api/words.ts';
 import type { LinkStatus } from '../connections/remote.ts';

@@ -115,3 +115,27 @@ test('a trace with carried-over locks and a takeover is read, replayed and rende
   expect(lines).toMatch(/^renew exited=\[.+\]/m);
   expect(text).toContain('"isOrphan":true');
 });
+
+test.each(['dns', 'kubernetes'] as const)(
+  'with %s, a majority that a firewall rejects says why it bootstraps no second mesh',
+  async (source) => {
+    await runSim({ nodes: 5, discovery: { source } }, async (sim) => {
+      const { deployment } = sim;
+      await sim.until(() => deployment.voters.length === 3);
+      await sim.sleep(2_000);
+      const two = deployment.voters.slice(0, 2);
+      const others = sim.nodes.filter((node) => !two.includes(node));
+      const ids = two.map(({ id }) => id);
+      // A plain `reject` lets the open connections time out, and refuses new ones.
+      deployment.isolate(ids, { for: 12_000 });
+      await sim.sleep(12_000);
+      deployment.isolate(ids, { refuses: true });
+      await sim.sleep(90_000);
+      expect(others.filter(({ peer }) => peer.health().ready)).toEqual([]);
+      const messages = others.map(({ peer }) => peer.status().discovery?.waiting?.message);
+      expect(messages).toEqual(Array(3).fill(expect.stringMatching(/timed out.*firewall/)));
+      sim.heal();
+      await sim.until(() => others.every(({ peer }) => peer.health().ready));
+    });
+  },
+);

@@ -12,6 +12,7 @@ import { registryCases } from './registry.ts';
 const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'partitions by drop': (fleet) => partitions(fleet, 'drop'),
   'partitions by reject': (fleet) => partitions(fleet, 'reject'),
+  'a majority behind an ICMP reject': rejectedMajority,
   kills,
   pauses,
   'rolling updates': rollingUpdates,
@@ -118,7 +119,7 @@ async function pauses(fleet: Fleet): Promise<void> {
 
 async function partitions(fleet: Fleet, how: 'drop' | 'reject'): Promise<void> {
   const { logbook } = fleet;
-  // Behind a firewall that rejects, more than half of the instances would found a second mesh.
+  // Behind a firewall that resets connections, more than half of the instances would bootstrap.
   const [count, cut] = how === 'drop' ? [5, 3] : [4, 2];
   await fleet.coldStart(count);
   const name = `${how} cuts off ${cut} of ${count} instances, with one voter`;
@@ -129,6 +130,21 @@ async function partitions(fleet: Fleet, how: 'drop' | 'reject'): Promise<void> {
     await staysBlocked(fleet, away);
     await heal();
     await logbook.settled(count);
+    return { losers: away };
+  });
+}
+
+/** The voters' links time out, so the majority does not take their refusals for exits. */
+async function rejectedMajority(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  await fleet.coldStart(5);
+  await logbook.runStep('ICMP reject cuts off 3 of 5 instances', 'some locks', async () => {
+    const away = [first(logbook.voters()), ...logbook.members()];
+    const heal = await fleet.cutOff(away, 'ICMP reject');
+    await logbook.settled(2, away);
+    await staysBlocked(fleet, away);
+    await heal();
+    await logbook.settled(5);
     return { losers: away };
   });
 }

@@ -9,7 +9,7 @@ import type { PeerOptions } from '../../../../src/peer/api/options.ts';
 import type { Setup } from './instance.ts';
 import { Logbook, type Page } from './logbook.ts';
 import { domain, NameServer } from './name-server.ts';
-import { type Host, Site } from './site.ts';
+import { type Firewall, type Host, Site } from './site.ts';
 
 export interface Times {
   readonly lease: number;
@@ -217,7 +217,7 @@ export class Fleet {
   }
 
   /** Cuts instances off from all others. @returns a function that heals */
-  cutOff(which: readonly Which[], how: 'drop' | 'reject'): Promise<() => Promise<unknown>> {
+  cutOff(which: readonly Which[], how: Firewall): Promise<() => Promise<unknown>> {
     const hostsOf = (pages: readonly Which[]) => pages.map((each) => this.instance(each).host);
     const others = this.logbook.running().filter((page) => !which.includes(page));
     return this.site.partition(hostsOf(which), hostsOf(others), how);
