@@ -16,7 +16,8 @@ export function describeStep(step: FaultStep, name: Name): string {
     const { attempt, job, point, write } = step.when;
     const at = write === undefined ? 'work finished' : `${point} (${describeWrite(write)})`;
     const until = act.do === 'pause' ? ', so that a retry can overtake it' : '';
-    return `job ${describeNames([job])}, attempt ${attempt}, ${at}: ${describeFault(act, name)}${until}`;
+    const which = `job ${describeNames([job])}, attempt ${attempt}`;
+    return `${which}, ${at}: ${describeFault(act, name)}${until}`;
   }
   if (isRequestStep(step) && step.when.aim === 'write') {
     const fault = describeFault(act, () => 'the writer');

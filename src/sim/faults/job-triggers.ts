@@ -118,7 +118,7 @@ export class JobTriggers {
     }
   }
 
-  /** Crashes the process before it records the success, if the job has too few writes for a step. */
+  /** Crashes the process before it records the success, if a step has found no write to hit. */
   async #onSuccess(attempt: Attempt): Promise<void> {
     const { occurrence, process, writeCount } = attempt;
     if (this.#pause?.of.occurrence === occurrence) this.#pause.end();
@@ -146,7 +146,7 @@ export class JobTriggers {
   /**
    * Pauses an attempt just before its write, until a retry has succeeded or is paused in turn. The
    * late write then follows that of the retry, which exposes both a missing fence and a write that
-   * is not idempotent. The pause has a limit, because a retry may need this process or its row lock.
+   * is not idempotent. The pause has a limit, because a retry may need this process or its locks.
    */
   #pauseUntilOvertaken(step: JobStep, { attempt, kind }: Write): void {
     const { backoffMs, leaseMs, startedAtUs } = attempt;

@@ -42,7 +42,7 @@ export interface JobStep extends RequestStep {
   readonly when: AtPoint & JobAim;
 }
 
-/** Injects a step's fault at a host. Returns a function that ends it, or `null` if it is skipped. */
+/** Injects a step's fault at a host. Returns a function that ends it, or `null` if skipped. */
 export type Inject = (host: Host, hit?: Hit) => (() => void) | null;
 
 export function isRequestStep(step: FaultStep): step is RequestStep {

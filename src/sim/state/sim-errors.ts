@@ -66,8 +66,6 @@ export interface SimFailureDetails {
   readonly cause: unknown;
   /** Lines from `sim.log()`, faults, lost locks and job errors, with nearby requests and grants. */
   readonly notes?: readonly string[];
-  /** @internal What to do about the failure. The message shows it before the faults and the log. */
-  readonly advice?: readonly string[];
   /** The last events before the failure, in order. */
   readonly events: readonly string[];
   /**
@@ -137,12 +135,12 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   readonly token: string;
 
   /** @internal */
-  constructor(details: SimFailureDetails) {
-    super(messageOf(details), { cause: details.cause });
+  constructor(details: SimFailureDetails, advice: readonly string[] = []) {
+    super(messageOf(details, advice), { cause: details.cause });
     this.at = details.at;
     this.events = details.events;
     this.faults = details.faults;
-    this.notes = [...(details.advice ?? []), ...(details.notes ?? [])];
+    this.notes = [...advice, ...(details.notes ?? [])];
     this.repeat = details.repeat;
     this.seed = details.seed;
     this.source = details.source;
@@ -150,8 +148,8 @@ export class SimFailure extends Error implements Omit<SimFailureDetails, 'cause'
   }
 }
 
-function messageOf(details: SimFailureDetails): string {
-  const { advice = [], at, cause, events, faults, notes = [], repeat, seed, source } = details;
+function messageOf(details: SimFailureDetails, advice: readonly string[]): string {
+  const { at, cause, events, faults, notes = [], repeat, seed, source } = details;
   // Protocol events explain only the failure of a built-in check.
   const isCheck = !/^(scenario|node .*|hang|real world|twice)$/.test(source);
   const what = isError(cause) ? cause.message : String(cause);

@@ -92,7 +92,7 @@ test('a job with one retry keeps it', async () => {
   expect((await runSim({ ...options, faults: only, seeds: tenSeeds }, scenario)).seeds).toBe(10);
 });
 
-test('a late write is shrunk to one pause, named and replayed, despite a long retryDelay', async () => {
+test('a late write is found despite a long retryDelay, and is shrunk and replayed', async () => {
   const scenario = scenarioOf(jobs['an unfenced write'], { schedule: { retryDelay: 15_000 } });
   const seeds = { ...options, seeds: [510] };
   const failure = await errorOf(runSim(seeds, scenario));

@@ -259,7 +259,8 @@ test.each([
     const { test } = await import('node:test');
     const { stat } = await import('node:fs/promises');
     test('first', async (t) => {
-      const register = () => t.after(() => sleep(1).then(() => stat('.')).then(() => log('cleaned')));
+      const cleanUp = () => sleep(1).then(() => stat('.')).then(() => log('cleaned'));
+      const register = () => t.after(cleanUp);
       await runSim({}, async (sim) => ${registration});
     });
     test('second', () => log('next'));
