@@ -261,8 +261,9 @@ export function unresponsiveFix(
   }
   if (cause === refusedAfterTimeout) {
     return (
-      'If a firewall or network policy rejects the port, open it. If the instance has stopped, ' +
-      'start it again or remove its address from discovery'
+      'Check on its host whether that instance is running. If it is, open the port in the ' +
+      'firewall or network policy, and do not restart the other instances until then. If it has ' +
+      'stopped, start it again'
     );
   }
   const isUnreachable = cause === 'timeout' || cause === 'no-route';

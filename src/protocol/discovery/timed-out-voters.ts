@@ -18,19 +18,22 @@ export class TimedOutVoters {
   }
 
   /**
-   * Forgets the peers that are linked again or have no vote, and the containers that have stopped.
-   * A peer without a mesh forgets no voter, because the old mesh may still be running.
+   * Forgets the peers that are linked again or have no vote. A peer without a mesh forgets no
+   * voter, because the old mesh may still be running.
    */
-  review({ linkedIds, mesh }: OwnState, stopped: readonly string[]): void {
+  review({ linkedIds, mesh }: OwnState): void {
     for (const [address, peer] of this.#byAddress) {
       const hasNoVote = mesh !== null && !votersIn(mesh.state).includes(peer);
-      if (hasNoVote || linkedIds.has(peer) || stopped.includes(address)) {
-        this.#byAddress.delete(address);
-      }
+      if (hasNoVote || linkedIds.has(peer)) this.#byAddress.delete(address);
     }
   }
 
-  /** Returns the result that counts for the address. Any peer's response ends the doubt. */
+  /** @param stopped must come from a new pod list, because a member's last one can be days old */
+  onStopped(stopped: readonly string[]): void {
+    for (const address of stopped) this.#byAddress.delete(address);
+  }
+
+  /** Returns the result that counts for the address. A response ends the doubt. */
   interpret(address: string, result: Result): Result {
     if (result.kind === 'answers') this.#byAddress.delete(address);
     if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;

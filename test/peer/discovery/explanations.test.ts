@@ -19,7 +19,7 @@ const unlisted = { code: 'not-listed' } as const;
 test.each([
   ['timeout', /firewall.*only if its host is powered off/, /delete|sidecar/],
   ['no-route', /firewall/, /delete|sidecar/],
-  ['refused-after-timeout', /firewall.*start it again or remove/, /powered off/],
+  ['refused-after-timeout', /firewall.*do not restart.*start it again/, /remove/i],
   ['closed', /sidecar/, /is (powered )?off/],
   ['other-service', /proxy/, /is (powered )?off/],
   ['secret', /secret.*Either side/, /unresponsive|remove|restart/i],
