@@ -97,6 +97,7 @@ interface Peer {
   /** The peers that have linked, while it has made its mesh and not opened it. */
   gathered?: Set<string> | undefined;
   hasNoLinks?: boolean;
+  timedOut?: OwnState['timedOut'];
   wakesAt: number;
   shown: string;
 }
@@ -178,8 +179,7 @@ class Player {
       this.#firewall.set(`${id} ${more}`, command).set(`${more} ${id}`, command);
     else if (command === 'accept')
       for (const pair of [`${id} ${more}`, `${more} ${id}`]) this.#firewall.delete(pair);
-    else if (command === 'timeout')
-      this.#tell(this.#peer(id), { type: 'timed-out', address: more, peer: peerId(more) });
+    else if (command === 'timeout') set({ timedOut: new Map([[peerId(more), more]]) });
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
@@ -260,7 +260,9 @@ class Player {
   }
 
   #tell(peer: Peer, input: DiscoveryInput): void {
-    const outputs = peer.discovery.step(input, this.#ownStateOf(peer));
+    const { timedOut } = peer;
+    peer.timedOut = undefined;
+    const outputs = peer.discovery.step(input, { ...this.#ownStateOf(peer), timedOut });
     for (const output of outputs) this.#move(peer, output);
     const code = peer.discovery.wait?.code ?? '';
     if (code !== peer.shown && !['', 'asking', 'joining'].includes(code)) {

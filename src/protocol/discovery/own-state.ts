@@ -46,6 +46,8 @@ export interface OwnState {
   readonly linked: ReadonlySet<string>;
   readonly linkedIds: ReadonlySet<string>;
   readonly linkedNotes: readonly LinkedNote[];
+  /** The addresses of the peers whose links have timed out since the last step (rule 13.8). */
+  readonly timedOut?: ReadonlyMap<PeerId, string> | undefined;
 }
 
 /** The result of one lookup in the discovery source. */
@@ -67,8 +69,6 @@ export type DiscoveryInput =
   /** `isEmpty` means that the discovery source reported "no such name". */
   | { readonly type: 'list-failed'; readonly detail: string; readonly isEmpty?: boolean }
   | { readonly type: 'result'; readonly address: string; readonly result: Result }
-  /** The link to the peer at `address` has timed out, and was not closed by that peer. */
-  | { readonly type: 'timed-out'; readonly address: string; readonly peer: PeerId }
   /** A query from another peer. The response is this peer's report from before this step. */
   | { readonly type: 'asked'; readonly report: Report };
 

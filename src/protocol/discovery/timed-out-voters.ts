@@ -13,15 +13,12 @@ export const refusedAfterTimeout = 'refused-after-timeout';
 export class TimedOutVoters {
   readonly #byAddress = new Map<string, PeerId>();
 
-  add(address: string, peer: PeerId): void {
-    this.#byAddress.set(address, peer);
-  }
-
   /**
-   * Forgets the peers that are linked again or have no vote. A peer without a mesh forgets no
-   * voter, because the old mesh may still be running.
+   * Adds the new timeouts, and forgets the peers that are linked again or have no vote. A peer
+   * without a mesh forgets no voter, because the old mesh may still be running.
    */
-  review({ linkedIds, mesh }: OwnState): void {
+  review({ linkedIds, mesh, timedOut }: OwnState): void {
+    for (const [peer, address] of timedOut ?? []) this.#byAddress.set(address, peer);
     for (const [address, peer] of this.#byAddress) {
       const hasNoVote = mesh !== null && !votersIn(mesh.state).includes(peer);
       if (hasNoVote || linkedIds.has(peer)) this.#byAddress.delete(address);
