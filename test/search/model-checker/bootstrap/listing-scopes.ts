@@ -74,13 +74,13 @@ export const listingScopes: readonly BootstrapScope[] = [
     description: "a slow lookup hides the voter that renews an unlisted holder's lock",
     platform: 'kubernetes',
     isHealthy: true,
-    // The answer of b offsets the refusal of c.
-    peers: ['new', 'new', 'voter', 'later', 'holder'],
+    // The responses of b and f offset the refusals of c and d, which would restart the final wait.
+    peers: ['new', 'new', 'voter', 'later', 'holder', 'new'],
     neverListed: 'e',
     victims: 'cd',
     budgets: { ...handoff, beats: 3, delays: 1, crashes: 2 },
     prelude: `list a, start d, publish d, late-report c>d, quorum d, vote c>d, crash c, unlist c,
-      ask a>b, ask a>c`,
+      ask a>b, ask a>c, ask a>f`,
     goals: ['lock expires', 'opens after all delays', 'opens after all crashes'],
   },
   {
