@@ -300,6 +300,7 @@ class Player {
 
   #move(peer: Peer, output: DiscoveryOutput): void {
     if (output.type === 'list' || output.type === 'ask') return;
+    if (output.type === 'dial') return this.#print(peer, `dials ${output.peer}`);
     if (output.type === 'two-meshes') return this.#print(peer, 'reports two meshes');
     if (output.type === 'unlisted') return this.#print(peer, 'warns that it gives up its vote');
     if (output.type === 'survivor-ended') return this.#print(peer, `does without ${output.peer}`);

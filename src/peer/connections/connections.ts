@@ -224,11 +224,25 @@ export class Connections {
     this.#versionGate.onMeshChanged(this.#runtime.monotonic());
   }
 
+  /** Dials a member once, unless it is already linked or being dialed. */
+  dialMember(peer: PeerId, url: string): void {
+    if (this.#isClosed || !this.#remotes.hasRoom) return;
+    const remote = this.#remotes.getOrAdd(peer);
+    if (remote.state.state !== 'waiting') return;
+    this.#remotes.dialedMembers.add(remote);
+    this.#dial(remote, url, this.#runtime.monotonic());
+    this.#events.onScheduled();
+  }
+
   /** Runs the dials and timeouts that are due. Early and extra calls are harmless. */
   wake(): void {
     const nowMs = this.#runtime.monotonic();
     this.#inbound.wake(nowMs);
     if (nowMs < this.#dialsFromMs) return;
+    for (const remote of this.#remotes.dialedMembers) {
+      if (remote.state.state !== 'dialing') this.#remotes.dialedMembers.delete(remote);
+      else if (remote.wakeAtMs <= nowMs) this.#expireDial(remote, remote.state);
+    }
     for (const remote of this.#remotes.voters()) {
       if (this.#isClosed || remote.wakeAtMs > nowMs) continue;
       if (remote.state.state === 'dialing') this.#expireDial(remote, remote.state);
@@ -316,7 +330,7 @@ export class Connections {
   }
 
   #expireDial(remote: Remote, { connection, opened }: Dialing): void {
-    const url = redactUrl(remote.url ?? '');
+    const url = remote.url === null ? connection.remote : redactUrl(remote.url);
     const detail = `${url} did not respond within ${this.#dialTimeoutMs} ms`;
     connection.destroy(detail);
     // A timeout counts as a refusal only if the connection had opened.

@@ -1,8 +1,8 @@
 /**
  * Keeps a `Remote` for every other peer: for voters from the start, and for members from their
- * first link. An unlinked member is kept to remember its newest incarnation, until a new member
- * needs its slot. With `discover`, ids are never reused, so members that have been unlinked for a
- * lease are removed whenever a member links.
+ * first link or dial. An unlinked member is kept to remember its newest incarnation, until a new
+ * member needs its slot. With `discover`, ids are never reused, so members that have been unlinked
+ * for a lease are removed whenever a member links.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -20,6 +20,8 @@ export class Remotes {
   #voters = new Map<PeerId, Remote>();
   /** Members, with the least recently linked first. */
   readonly #members = new Map<PeerId, Remote>();
+  /** The members that this peer has dialed recently, whose dials may need to time out. */
+  readonly dialedMembers: Set<Remote> = new Set();
 
   constructor(options: RemotesOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
     this.#options = options;
@@ -46,10 +48,11 @@ export class Remotes {
     }
   }
 
-  /** When the next dial or timeout is due, or Infinity. Members are never dialed. */
+  /** When the next dial or timeout is due, or Infinity. Members are never redialed. */
   get wakeAtMs(): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const remote of this.#voters.values()) earliest = Math.min(earliest, remote.wakeAtMs);
+    for (const remote of this.dialedMembers) earliest = Math.min(earliest, remote.wakeAtMs);
     return earliest;
   }
 
@@ -94,12 +97,12 @@ export class Remotes {
   #forgetDeparted(): void {
     const departedAt = this.#runtime.monotonic() - this.#options.mesh.options.leaseMs;
     for (const [peer, { downSinceMs, state }] of this.#members) {
-      if (state.state !== 'up' && downSinceMs <= departedAt) this.#members.delete(peer);
+      if (state.state === 'waiting' && downSinceMs <= departedAt) this.#members.delete(peer);
     }
   }
 
   #forgettable(): PeerId | undefined {
-    for (const [peer, { state }] of this.#members) if (state.state !== 'up') return peer;
+    for (const [peer, { state }] of this.#members) if (state.state === 'waiting') return peer;
     return undefined;
   }
 

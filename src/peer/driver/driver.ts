@@ -238,7 +238,7 @@ export class Driver implements WatchedCore {
   }
 
   /** Link access for observer and discovery messages, which bypass the core. */
-  get links(): Pick<Connections, 'toReporter' | 'write' | 'send'> {
+  get links(): Pick<Connections, 'dialMember' | 'toReporter' | 'write' | 'send'> {
     return this.#links;
   }
 

@@ -81,6 +81,8 @@ export type DiscoveryInput =
 export type DiscoveryOutput =
   | { readonly type: 'list' }
   | { readonly type: 'ask'; readonly address: string }
+  /** Opens a link to a member that may be unable to dial this voter (rule 13.23). */
+  | { readonly type: 'dial'; readonly peer: PeerId; readonly address: string }
   | { readonly type: 'resign'; readonly reason: ResignReason }
   | { readonly type: 'join' | 'follow'; readonly mesh: BootstrappedMesh; readonly clock: Stamp }
   /** `survivors` were in an earlier mesh, and may have its records (rule 14.7). */

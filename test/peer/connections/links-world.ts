@@ -46,6 +46,8 @@ export interface JoinOptions
   readonly addresses?: ReadonlyMap<PeerId, string>;
   /** The peer's host. Defaults to the peer ID. */
   readonly machine?: string;
+  /** Whether the peer opens its port. By default, only voters do. */
+  readonly listens?: boolean;
 }
 
 export class LinksWorld {
@@ -63,7 +65,7 @@ export class LinksWorld {
 
   /** Starts a peer, without delivering any messages yet. */
   join(id: string, options: JoinOptions = {}): PeerOfWorld {
-    const { incarnation: started = 1, mesh, machine = id, ...more } = options;
+    const { incarnation: started = 1, listens, mesh, machine = id, ...more } = options;
     const { addresses = new Map(this.voters.map((it) => [it, urlOf(it)])), ...rest } = more;
     const events: string[] = [];
     const misordered: string[] = [];
@@ -129,7 +131,7 @@ export class LinksWorld {
       isDead: false,
     };
     this.#peers.push(peer);
-    if (this.voters.includes(peer.id)) void port.open().then(() => links.start());
+    if (listens ?? this.voters.includes(peer.id)) void port.open().then(() => links.start());
     else links.start();
     return peer;
   }

@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { defaultLinkLimits } from '../../../src/peer/options/limits.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
+import { microtasks } from '../../../src/sim/world/drain.ts';
 import { urlOf } from '../../support/manual-network.ts';
 import { LinksWorld, linkedTo, statusOf } from './links-world.ts';
 
@@ -294,5 +295,54 @@ describe('Connections.status()', () => {
     world.join('b');
     await world.advance(2_000);
     expect(linkedTo(one)).toEqual(['b']);
+  });
+});
+
+describe("a voter's dial to a member", () => {
+  const m = peerId('m');
+  const mesh = { members: true };
+
+  /** The member has an address for the voter at which nothing listens. */
+  async function behindClosedPort() {
+    const world = new LinksWorld(['a']);
+    const voter = world.join('a', { mesh });
+    const addresses = new Map([[a, urlOf(peerId('closed'))]]);
+    const member = world.join('m', { mesh, addresses, listens: true });
+    await world.advance(1_000);
+    return { world, voter, member };
+  }
+
+  test('links a member whose own dials fail', async () => {
+    const { world, voter, member } = await behindClosedPort();
+    expect(linkedTo(member)).toEqual([]);
+    voter.links.dialMember(m, urlOf(m));
+    voter.links.dialMember(m, urlOf(m));
+    await world.advance(1_000);
+    expect([voter.events, member.events]).toEqual([['up m 1'], ['up a 1']]);
+    expect(world.network.openCount).toBe(1);
+  });
+
+  test('times out, and is not repeated', async () => {
+    const { world, voter } = await behindClosedPort();
+    world.network.silence('a', 'm');
+    voter.links.dialMember(m, urlOf(m));
+    await world.advance(60_000);
+    expect(statusOf(voter, 'm')).toMatchObject({ attempts: 1, cause: { code: 'timeout' } });
+    expect(voter.links.nextWakeMs()).toBeUndefined();
+  });
+
+  test("keeps one link if it crosses the member's dial, in any message order", async () => {
+    for (let seed = 0; seed < 50; seed++) {
+      const world = new LinksWorld(['k'], seed);
+      const voter = world.join('k', { mesh });
+      await world.settle();
+      const member = world.join(seed % 2 === 0 ? 'a' : 'z', { mesh, listens: true });
+      await microtasks();
+      voter.links.dialMember(member.id, urlOf(member.id));
+      await world.advance(1_000);
+      expect([linkedTo(voter), linkedTo(member)]).toEqual([[member.id], ['k']]);
+      expect([...voter.refusals, ...member.refusals]).toEqual([]);
+      expect(world.network.openCount).toBe(1);
+    }
   });
 });

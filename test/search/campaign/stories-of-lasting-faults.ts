@@ -66,7 +66,6 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
     },
   },
 
-  // No voter can help an instance that opens no connections, so the vote must come to rest.
   'lasting-egress-rule': {
     ...base,
     warm: 2,
@@ -77,7 +76,40 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
       for (const { id } of healthy) networkOf(run).link(added.id, id).refuse();
       await run.pass(80);
       await requireSameVoters(run, voter);
-      await requireGrants(run, healthy);
+      await requireGrants(run);
+    },
+  },
+
+  // One instance reaches only a member that cannot vote, so the vote must come to rest.
+  'lasting-lockout': {
+    ...base,
+    warm: 2,
+    async play(run) {
+      const voter = run.pick('voter');
+      const candidates = [...run.deployment.instances];
+      const member = run.add(3);
+      const lockedOut = run.add(3);
+      for (const candidate of candidates) {
+        networkOf(run).link(candidate.id, member.id).refuse();
+        cut(run, candidate, lockedOut);
+      }
+      await run.pass(80);
+      await requireSameVoters(run, voter);
+      await requireGrants(run, [...candidates, member]);
+    },
+  },
+
+  // The oldest instance bootstraps, so the closed port belongs to the only voter.
+  'lasting-closed-port': {
+    ...base,
+    async play(run) {
+      const first = run.add(1);
+      await run.pass(0.5, 2);
+      const others = run.sim.random.pick([[2], [2, 3], [2, 3, 1, 2]]).map((it) => run.add(it));
+      for (const { id } of others) networkOf(run).link(id, first.id).refuse();
+      await run.pass(120);
+      await requireSameVoters(run, first);
+      await requireGrants(run);
     },
   },
 };

@@ -257,6 +257,9 @@ export class World {
         return this.#open(peer);
       case 'open':
         return this.#open(peer);
+      // Any member that reaches a voter may get a quorum, regardless of which side dials.
+      case 'dial':
+        return;
       // The model has no records. A late report can cause the warning without a split brain.
       case 'survivor-ended':
       case 'two-meshes':
