@@ -18,6 +18,7 @@
  *    locks are released or lost: it leaves its mesh and discards its votes, so no old quorum can
  *    return.
  * 4. `#tryToOpen` waits until all peers have resigned, and then one lease for unlisted holders.
+ *    If this peer is a member, its own locks expire during that lease, because it renews no lock.
  *    The new mesh's hybrid clock starts above those of all these peers, so tokens keep increasing.
  *
  * In single-host mode, all holders are listed. The announcement therefore names the new mesh, and
@@ -70,6 +71,8 @@ export interface Survey {
   readonly stopped: readonly string[];
   /** The addresses whose refusals a container restart may explain. */
   readonly booting: readonly string[];
+  /** Whether this peer has a vote in an old mesh, which can renew an unlisted holder's lock. */
+  readonly hasOldVote: boolean;
   readonly holdsLocks: boolean;
   readonly gathered: readonly PeerId[];
   readonly leaseMs: number;
@@ -291,15 +294,15 @@ export class Bootstrap {
   }
 
   #tryToAnnounce(survey: Survey): Progress {
-    const { contacts, holdsLocks, leaseMs, now, serial } = survey;
+    const { contacts, hasOldVote, holdsLocks, leaseMs, now, serial } = survey;
     // An address that was first listed during the wait may belong to a newly started voter, so it
     // must be queried too.
     if (!contacts.every((it) => this.isClear(it) || this.isCurrent(it))) return asking;
     const objection = this.#reasonToWaitIn(survey);
     if (objection !== null) return objection;
-    // This peer resigns when it announces, which must not cut a lock's deadline short (rule 13.7).
-    const mustWait = holdsLocks && !this.#options.platform.carriesLocks;
-    if (mustWait) return waitUntil('old-locks', now + leaseMs, now);
+    // A holder cannot resign yet, because that would cut its locks' deadlines short. A member
+    // announces anyway, so that its locks expire during the wait of one lease (rule 13.7).
+    if (holdsLocks && hasOldVote) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { at: now, resignedAt: null, readyAt: null, finalLookUp: null };
     // The new mesh needs the holders' longest lease. With a shorter lease, a carried-over lock
@@ -310,7 +313,7 @@ export class Bootstrap {
   }
 
   #tryToOpen(announcement: Announcement, survey: Survey): Progress {
-    const { contacts, gathered, now } = survey;
+    const { contacts, gathered, hasOldVote, holdsLocks, now } = survey;
     // An older list may omit voters that are still renewing an unlisted holder's lock, so the wait
     // of one lease needs a list from after the announcement (rule 13.7).
     const isListOld = survey.listSerial <= this.#sinceSerial;
@@ -319,13 +322,15 @@ export class Bootstrap {
     const firewall = this.#firewallIn(survey);
     // A rival behind a firewall shows only in the reports of the peers that both reach. They need
     // time to hear it, so the wait of one lease restarts once they respond again (rule 13.8).
-    if (firewall !== null) announcement.resignedAt = null;
+    // A member that gets a vote after its announcement restarts that wait too (rule 13.7).
+    if (firewall !== null || hasOldVote) announcement.resignedAt = null;
     else if (haveResigned) announcement.resignedAt ??= now;
+    const holdsOldLocks = holdsLocks && !this.#options.platform.carriesLocks;
     // An address that is first listed during the wait of one lease must respond too.
     const objection =
       firewall ??
       this.#oldLocksIn(announcement, survey) ??
-      (haveResigned ? this.#reasonToWaitIn(survey) : asking);
+      (haveResigned && !holdsOldLocks ? this.#reasonToWaitIn(survey) : asking);
     if (objection !== null) {
       // Do not repeat the final lookup if only newly listed peers are pending, or a stream of short
       // scripts would prevent the opening (rule 13.17).
@@ -441,6 +446,8 @@ function mayHaveVote({ lastQuorum, mesh }: Report, unopened: ReadonlySet<number>
 
 /** Returns whether the peer is in the mesh that the query announced. */
 function hasJoined({ question, report }: Extract<Result, { kind: 'answers' }>): boolean {
+  // Across hosts, a query announces no mesh, but a holder's query still shows its old one.
+  if (question.holdsLocks === undefined) return false;
   return report.mesh?.state.origin === question.mesh?.state.origin;
 }
 

@@ -73,6 +73,9 @@ function beatOf(world: World): Action {
       if (running.filter((peer) => world.isAnnounced(peer)).length > 1) {
         world.reached.add('rival announcements');
       }
+      if (running.some((peer) => peer.has('lock') && world.isAnnounced(peer))) {
+        world.reached.add('announcement by a holder');
+      }
       if (world.scope.apart !== undefined) noteHiddenVoters(world, running);
     },
   };
@@ -187,6 +190,11 @@ function coreActions(world: World, peer: Peer): readonly Action[] {
         return !world.scope.isHealthy || !world.isServed(peer);
       },
       take: () => world.setQuorum(peer, false),
+    },
+    {
+      name: `release ${peer.id}`,
+      isPossible: () => peer.has('lock') && world.scope.releasing?.includes(peer.id) === true,
+      take: () => peer.dropLock(),
     },
     {
       name: `lock ${peer.id}`,

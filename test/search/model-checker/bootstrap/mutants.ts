@@ -72,6 +72,12 @@ After a lease, a blocked peer ignores the unresponsive address, instead of only 
 - if (next.kind === 'silent') return true;
 + if (next.kind === 'silent') return false;`);
 
+const voterOverlapsWaits = parseMutant(`voter-overlaps-its-waits: check model-checker, rules 13.7
+A voter that holds a lock starts the wait of one lease, while it still renews an unlisted holder.
+@ src/protocol/discovery/discovery.ts
+- this.#isVoter && !carriesLocks
++ false`);
+
 export const bootstrapMutants: readonly BootstrapMutant[] = [
   ...Object.entries(namesByScope).flatMap(([scope, names]) =>
     names.map((name) => ({ name, mutant: mutantNamed(name), scopes: [scopeNamed(scope)] })),
@@ -83,6 +89,11 @@ export const bootstrapMutants: readonly BootstrapMutant[] = [
     name: yieldingPeerOpens.name,
     mutant: yieldingPeerOpens,
     scopes: [scopeNamed('dns-broken-link')],
+  },
+  {
+    name: voterOverlapsWaits.name,
+    mutant: voterOverlapsWaits,
+    scopes: [scopeNamed('k8s-voter-holds')],
   },
   ...listingMutants.map(({ mutant, scope }) => {
     return { name: mutant.name, mutant, scopes: [scopeNamed(scope)] };

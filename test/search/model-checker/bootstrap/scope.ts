@@ -37,6 +37,7 @@ export type Goal =
   | `${string} gets the vote`
   | 'bootstrapping peer joins the old mesh'
   | 'lock expires'
+  | 'announcement by a holder'
   | `${string} resigns as unlisted`
   | `${string} is listed by a voter`
   | `${string} reads an empty list`
@@ -76,6 +77,8 @@ export interface BootstrapScope {
   /** The peers whose IP addresses the API still shows for dead pods. */
   readonly reusedAddresses?: string;
   readonly tokenNamesNoPod?: boolean;
+  /** The peers that may release their locks. The locks of other peers only expire. */
+  readonly releasing?: string;
   /** The peers that the `partition` action separates from the others, for the rest of the path. */
   readonly apart?: string;
   /** The peers that still reach both sides of the partition. */

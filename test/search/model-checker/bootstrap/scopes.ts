@@ -1,5 +1,6 @@
 /** The bootstrap scopes that `npm run test:model` searches. */
 
+import { holderScopes } from './holder-scopes.ts';
 import { listingScopes } from './listing-scopes.ts';
 import type { BootstrapScope } from './scope.ts';
 
@@ -256,4 +257,5 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
     goals: ['a opens', 'b opens'],
   },
   ...listingScopes,
+  ...holderScopes,
 ];
