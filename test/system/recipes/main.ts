@@ -25,7 +25,7 @@ import { alertsUnderPm2, underPrometheus, withPromtool } from './prometheus.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
 import { simulateNest, simulateServers } from './simulated.ts';
-import { underSystemd } from './systemd.ts';
+import { underSystemd, withStaticRecords } from './systemd.ts';
 
 const cases = {
   'a proxy that cuts idle connections never cuts a link': behindNginx,
@@ -60,6 +60,8 @@ const cases = {
   ...pageCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its units': underSystemd,
+  'static DNS records allow a short discoveryDelay, at the cost of shorter pauses':
+    asRoot(withStaticRecords),
   'unresolvable names delay no DNS lookup, and a slow address is reached': () =>
     withNameServer('look-ups'),
   'doctor finds a name that does not resolve': () => withNameServer('dead-name'),
