@@ -143,6 +143,14 @@ async function rejectedMajority(fleet: Fleet): Promise<void> {
     const heal = await fleet.cutOff(away, 'ICMP reject');
     await logbook.settled(2, away);
     await staysBlocked(fleet, away);
+    const advice = /link timed out, and its address now refuses.*open the port in the firewall/;
+    const { exitCode, output } = await fleet.doctor(first(away));
+    assert.match(output, advice);
+    assert.equal(exitCode, 1);
+    await logbook.until('a blocked peer says what to do', () => {
+      const warnings = away.flatMap((it) => it.incidents).filter(({ type }) => type === 'warning');
+      return warnings.some(({ message }) => advice.test(message));
+    });
     await heal();
     await logbook.settled(5);
     return { losers: away };

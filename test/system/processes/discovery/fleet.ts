@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { PeerOptions } from '../../../../src/peer/api/options.ts';
+import { projectRoot } from '../../../support/project-root.ts';
 import type { Setup } from './instance.ts';
 import { Logbook, type Page } from './logbook.ts';
 import { domain, NameServer } from './name-server.ts';
@@ -221,6 +222,18 @@ export class Fleet {
     const hostsOf = (pages: readonly Which[]) => pages.map((each) => this.instance(each).host);
     const others = this.logbook.running().filter((page) => !which.includes(page));
     return this.site.partition(hostsOf(which), hostsOf(others), how);
+  }
+
+  /** Runs `lockmesh doctor` on the host of an instance. Its output is returned as one line. */
+  async doctor(which: Which): Promise<{ exitCode: number; output: string }> {
+    const { discover, secret } = this.options;
+    const cli = [process.execPath, join(projectRoot(), 'dist/package/cli.cjs'), 'doctor'];
+    const command = ['env', `LOCKMESH_SECRET=${secret}`, ...cli, '--discover', `${discover}`];
+    const { code, stdout } = await this.site.run(this.instance(which).host, command).then(
+      (stdout) => ({ code: 0, stdout }),
+      (error: { code: number; stdout: string }) => error,
+    );
+    return { exitCode: code, output: stdout.replace(/\s+/g, ' ') };
   }
 
   instance({ pid }: Which): Instance {
