@@ -13,6 +13,7 @@ const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'partitions by drop': (fleet) => partitions(fleet, 'drop'),
   'partitions by reject': (fleet) => partitions(fleet, 'reject'),
   'a majority behind an ICMP reject': rejectedMajority,
+  'restarts beside two closed ports': twoClosedPorts,
   kills,
   pauses,
   'rolling updates': rollingUpdates,
@@ -154,6 +155,35 @@ async function rejectedMajority(fleet: Fleet): Promise<void> {
     await heal();
     await logbook.settled(5);
     return { losers: away };
+  });
+}
+
+/**
+ * Two hosts take each other's refusals for exits, and only the third can tell the younger one about
+ * the older one's mesh. After each restart, the third host has yet to hear of that mesh.
+ */
+async function twoClosedPorts(fleet: Fleet): Promise<void> {
+  const { logbook, site, times } = fleet;
+  const [oldest, openOldest] = await fleet.addBehindClosedPort('ICMP reject');
+  const [, openMiddle] = await fleet.addBehindClosedPort('ICMP reject');
+  let youngest = await fleet.addOne();
+  await logbook.ready(oldest);
+  await logbook.runStep('the host with the open port restarts 3 times', 'the mesh', async () => {
+    for (let restart = 0; restart < 3; restart++) {
+      await sleep(2_000);
+      const { host } = await fleet.end(youngest, 'SIGKILL');
+      await sleep(times.lease + 1_000); // a rival's wait for old locks would end meanwhile
+      // Both hosts query the third once a second. Let the rival's query arrive first.
+      const heal = await site.partition([fleet.instance(oldest).host], [host], 'ICMP reject');
+      youngest = await fleet.started(fleet.start(host));
+      await sleep(1_500);
+      await heal();
+      logbook.judge();
+    }
+  });
+  await logbook.runStep('both ports are opened', 'the mesh', async () => {
+    await Promise.all([openOldest(), openMiddle()]);
+    await logbook.settled(3);
   });
 }
 

@@ -131,6 +131,14 @@ export class Fleet {
     return this.started(first(await this.add(1)));
   }
 
+  /** Adds an instance whose peer port is closed from the start, and waits until its peer exists. */
+  async addBehindClosedPort(how: Firewall): Promise<[Page, open: () => Promise<unknown>]> {
+    const host = await this.site.addHost();
+    const open = await this.site.closePort(host, 7400, how);
+    this.dns.list(host.address);
+    return [await this.started(this.start(host)), open];
+  }
+
   async started({ pid }: Which): Promise<Page> {
     await this.logbook.until(`${pid} has its peer`, () => this.logbook.page(pid));
     return this.logbook.page(pid) ?? assert.fail();

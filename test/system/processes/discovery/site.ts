@@ -110,16 +110,21 @@ export class Site {
     await Promise.all([...block(one, other), ...block(other, one)]);
     return () => {
       return Promise.all(
-        [...one, ...other].map((host) => this.run(host, ['nft', 'flush ruleset'])),
+        [...one, ...other].map((host) => this.run(host, ['nft', 'delete table inet cut'])),
       );
     };
   }
 
-  /** Blocks new connections from other hosts to a port. Open connections keep working. */
-  async closePort(host: Host, port: number, how: Firewall): Promise<void> {
+  /**
+   * Blocks new connections from other hosts to a port. Open connections keep working.
+   *
+   * @returns a function that opens the port
+   */
+  async closePort(host: Host, port: number, how: Firewall): Promise<() => Promise<unknown>> {
     const rule = `iifname eth0 tcp dport ${port} tcp flags & (syn | ack) == syn ${verdicts[how]}`;
     const chain = `type filter hook input priority 0; ${rule};`;
     await this.run(host, ['nft', `table inet port { chain input { ${chain} }; }`]);
+    return () => this.run(host, ['nft', 'delete table inet port']);
   }
 
   async #begin({ search }: Layout): Promise<void> {
