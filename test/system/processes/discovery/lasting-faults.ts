@@ -34,11 +34,17 @@ const firewalls: readonly Firewall[] = ['drop', 'reject', 'ICMP reject'];
 
 export function lastingFaultCases(plan: Plan): Case[] {
   return firewalls.flatMap((how) => {
-    return faults.map(({ title, load, inject }) => {
+    const inRunningMesh = faults.map(({ title, load, inject }) => {
       const name = `lasting ${how}: ${title}`;
       const work = (fleet: Fleet) => play(fleet, { name, inject, how });
       return { name, run: () => Fleet.run({ ...plan, load, hasHostnames: true }, work) };
     });
+    const name = `lasting ${how}: a cold start behind a closed port`;
+    const work = (fleet: Fleet) => startBehindClosedPort(fleet, name, how);
+    return [
+      ...inRunningMesh,
+      { name, run: () => Fleet.run({ ...plan, hasHostnames: true }, work) },
+    ];
   });
 }
 
@@ -74,6 +80,18 @@ async function play(fleet: Fleet, { name, inject, how, library }: Trial): Promis
     logbook.judge(); // a lockout must not hide an illegal history
     throw error;
   }
+}
+
+/** No member can dial the only voter, so the voter must dial them. */
+function startBehindClosedPort(fleet: Fleet, name: string, how: Firewall): Promise<void> {
+  return fleet.logbook.runStep(name, 'some locks', async () => {
+    const [oldest] = await fleet.addBehindClosedPort(how);
+    await fleet.addOne();
+    await fleet.addOne();
+    await fleet.logbook.ready(oldest);
+    await sleep(2 * fleet.times.lease);
+    await servesEveryHost(fleet, 2);
+  });
 }
 
 async function breakLink(fleet: Fleet, instances: Instances, how: Firewall): Promise<void> {
