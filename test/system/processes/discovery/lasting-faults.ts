@@ -32,9 +32,16 @@ const faults = [
 
 const firewalls: readonly Firewall[] = ['drop', 'reject', 'ICMP reject'];
 
+/** Only a voter's dial ends these lockouts. They run with one firewall, to keep the suite short. */
+const oneWayFaults = [
+  { title: 'two restarts beside a closed port', load: 'work', inject: restartBothBesideClosedPort },
+  { title: 'a restart without outbound connections', load: 'work', inject: restartWithoutEgress },
+] as const;
+
 export function lastingFaultCases(plan: Plan): Case[] {
   return firewalls.flatMap((how) => {
-    const inRunningMesh = faults.map(({ title, load, inject }) => {
+    const selected = how === 'drop' ? [...faults, ...oneWayFaults] : faults;
+    const inRunningMesh = selected.map(({ title, load, inject }) => {
       const name = `lasting ${how}: ${title}`;
       const work = (fleet: Fleet) => play(fleet, { name, inject, how });
       return { name, run: () => Fleet.run({ ...plan, load, hasHostnames: true }, work) };
@@ -114,6 +121,24 @@ async function restartBesideClosedPort(
   how: Firewall,
 ): Promise<void> {
   await fleet.site.closePort(instances.oldest.host, 7400, how);
+  await restart(fleet, instances.youngest);
+}
+
+async function restartBothBesideClosedPort(
+  fleet: Fleet,
+  instances: Instances,
+  how: Firewall,
+): Promise<void> {
+  await fleet.site.closePort(instances.oldest.host, 7400, how);
+  await Promise.all([restart(fleet, instances.middle), restart(fleet, instances.youngest)]);
+}
+
+async function restartWithoutEgress(
+  fleet: Fleet,
+  instances: Instances,
+  how: Firewall,
+): Promise<void> {
+  await fleet.site.blockEgress(instances.youngest.host, 7400, how);
   await restart(fleet, instances.youngest);
 }
 
