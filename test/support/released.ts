@@ -70,6 +70,8 @@ const firstReleaseWith = {
   savedRuns: '29054ce6',
   /** A run starts late after a graceful restart (rule 15.30). */
   shutdownNotes: '4acbe076',
+  /** A single voter probes its members' ports, and `doctor` reports the closed ones. */
+  memberProbes: '4acbe076',
 } as const;
 
 export function supports(

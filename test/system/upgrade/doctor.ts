@@ -11,7 +11,7 @@ import { createPeer, type Peer } from '../../../src/peer/index.ts';
 import type { Finding } from '../../../src/tools/report/findings.ts';
 import { DoctorMesh } from '../../support/doctor/doctor-mesh.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import type { BuiltRelease } from '../../support/released.ts';
+import { type BuiltRelease, supports } from '../../support/released.ts';
 
 /** @param library the entry of a release that sends no reports */
 export async function requireDoctor(library: string): Promise<void> {
@@ -33,8 +33,10 @@ export async function requireDoctor(library: string): Promise<void> {
 const port = 22_641;
 const secret = 'only for this test';
 
-/** Runs both CLIs on three instances with one closed port. Only a current voter detects it. */
-export async function requireClosedPort({ entry, folder }: BuiltRelease): Promise<void> {
+/** Runs both CLIs on three instances with one closed port, which only a probing voter detects. */
+export async function requireClosedPort(release: BuiltRelease): Promise<void> {
+  const { entry, folder } = release;
+  const hasProbes = supports(release, 'memberProbes');
   const released: typeof createPeer = (await import(pathToFileURL(entry).href)).createPeer;
   const releasedCli = await bundleCli(folder);
   const currentCli = join(projectRoot(), 'dist/package/cli.cjs');
@@ -63,9 +65,12 @@ export async function requireClosedPort({ entry, folder }: BuiltRelease): Promis
     // The voter probes only members that have been linked for a lease.
     await sleep(first.status().lease);
     assert.deepEqual(await findingCodes(currentCli, second), wanted);
-    assert.deepEqual(await findingCodes(releasedCli, second), []);
+    assert.deepEqual(await findingCodes(releasedCli, second), hasProbes ? wanted : []);
   };
-  await Promise.all([check(createPeer, released, ['one-way']), check(released, createPeer, [])]);
+  await Promise.all([
+    check(createPeer, released, ['one-way']),
+    check(released, createPeer, hasProbes ? ['one-way'] : []),
+  ]);
 }
 
 async function bundleCli(folder: string): Promise<string> {
