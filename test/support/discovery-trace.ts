@@ -137,8 +137,9 @@ function handoffOf({ discovery: { successorsLinkedBy: at }, id }: Peer): string 
 
 function noteOf(sender: Peer, receiver: LinkedNote | null): LinkedNote {
   const { discovery, isCommand, isOld, natAddress } = sender;
+  const id = peerId(sender.id);
   const address = natAddress ?? discovery.address;
-  return isOld ? { address } : { address, isCommand, ...discovery.noteFor(receiver) };
+  return isOld ? { address, id } : { address, id, isCommand, ...discovery.noteFor(receiver) };
 }
 
 class Player {

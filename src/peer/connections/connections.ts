@@ -224,7 +224,7 @@ export class Connections {
     this.#versionGate.onMeshChanged(this.#runtime.monotonic());
   }
 
-  /** Dials a member once, unless it is already linked or being dialed. */
+  /** Dials a member, unless it is linked or being dialed. Retries are up to the caller. */
   dialMember(peer: PeerId, url: string): void {
     if (this.#isClosed || !this.#remotes.hasRoom) return;
     const remote = this.#remotes.getOrAdd(peer);

@@ -36,7 +36,7 @@ export type LinkStatus =
       readonly sinceMs: number;
       /** When the last message arrived on a link, or -Infinity if none has. */
       readonly heardAtMs: number;
-      /** URL to dial, or `null` if the peer is never redialed. */
+      /** URL to dial, or `null` if the peer is not dialed automatically. */
       readonly address: string | null;
       /** Number of consecutive failed dials and short-lived links. */
       readonly attempts: number;
@@ -48,7 +48,7 @@ export type LinkStatus =
 export type RemoteState =
   | {
       readonly state: 'waiting';
-      /** When to dial, or Infinity if the peer is never redialed. */
+      /** When to dial, or Infinity if the peer is not dialed automatically. */
       readonly dialAtMs: number;
     }
   | Dialing
@@ -83,7 +83,7 @@ export interface RemoteOptions {
 
 export class Remote {
   readonly peer: PeerId;
-  /** URL to dial, or `null` if the peer is never redialed. */
+  /** URL to dial, or `null` if the peer is not dialed automatically. */
   address: string | null = null;
   /** Alternative URL, used for every second dial (rule 16.13). */
   fallback: string | null = null;

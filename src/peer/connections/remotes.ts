@@ -20,7 +20,7 @@ export class Remotes {
   #voters = new Map<PeerId, Remote>();
   /** Members, with the least recently linked first. */
   readonly #members = new Map<PeerId, Remote>();
-  /** The members that this peer has dialed recently, whose dials may need to time out. */
+  /** The members whose dials may time out. Scanning all members at each wake would be slow. */
   readonly dialedMembers: Set<Remote> = new Set();
 
   constructor(options: RemotesOptions, runtime: Pick<Runtime, 'monotonic' | 'random'>) {
@@ -48,7 +48,7 @@ export class Remotes {
     }
   }
 
-  /** When the next dial or timeout is due, or Infinity. Members are never redialed. */
+  /** When the next dial or timeout is due, or Infinity. Members are not redialed automatically. */
   get wakeAtMs(): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const remote of this.#voters.values()) earliest = Math.min(earliest, remote.wakeAtMs);

@@ -71,7 +71,7 @@ export interface Survey {
   readonly stopped: readonly string[];
   /** The addresses whose refusals a container restart may explain. */
   readonly booting: readonly string[];
-  /** Whether this peer has a vote in an old mesh, which can renew an unlisted holder's lock. */
+  /** Across hosts, whether this peer is a voter of an old mesh, and so can renew its locks. */
   readonly hasOldVote: boolean;
   readonly holdsLocks: boolean;
   readonly gathered: readonly PeerId[];
@@ -300,8 +300,8 @@ export class Bootstrap {
     if (!contacts.every((it) => this.isClear(it) || this.isCurrent(it))) return asking;
     const objection = this.#reasonToWaitIn(survey);
     if (objection !== null) return objection;
-    // A holder cannot resign yet, because that would cut its locks' deadlines short. A member
-    // announces anyway, so that its locks expire during the wait of one lease (rule 13.7).
+    // A voter announces only when it can resign, which must not cut its locks' deadlines short. A
+    // member need not wait, so its locks expire during the wait of one lease (rule 13.7).
     if (holdsLocks && hasOldVote) return waitUntil('old-locks', now + leaseMs, now);
     this.#sinceSerial = serial;
     this.#announcement = { at: now, resignedAt: null, readyAt: null, finalLookUp: null };
@@ -446,7 +446,8 @@ function mayHaveVote({ lastQuorum, mesh }: Report, unopened: ReadonlySet<number>
 
 /** Returns whether the peer is in the mesh that the query announced. */
 function hasJoined({ question, report }: Extract<Result, { kind: 'answers' }>): boolean {
-  // Across hosts, a query announces no mesh, but a holder's query still shows its old one.
+  // Only single-host mode sends `holdsLocks` and announces a mesh. Across hosts, a holder's query
+  // shows its old mesh instead.
   if (question.holdsLocks === undefined) return false;
   return report.mesh?.state.origin === question.mesh?.state.origin;
 }

@@ -1,21 +1,19 @@
 /**
  * Handles partial network faults with one principle: a peer that cannot reach another defers to one
- * that can (rule 13.23). It applies to removing a voter, to who keeps the only vote, to who dials,
- * and to who bootstraps. It relaxes no safety condition.
+ * that can (rule 13.23). It applies to removing a voter, to who keeps the only vote, and to who
+ * bootstraps. It relaxes no safety condition.
  */
 
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
 import { type Contacts, freshReports } from './contacts.ts';
 import { Lockouts } from './lockouts.ts';
-import type { DiscoveryOptions, OwnState } from './own-state.ts';
+import type { DiscoveryOptions } from './own-state.ts';
 import {
   byPlaceInLine,
   type Note,
   type ReachabilityNote,
   type Report,
-  type Result,
-  votersIn,
   type Wait,
 } from './report.ts';
 import type { Role } from './role.ts';
@@ -136,18 +134,6 @@ export class Reachability {
       this.#tried.set(id, { voters: new Set([...before, ...voters]), seenAt: now });
     }
   }
-}
-
-/**
- * Returns whether this peer is a voter with a quorum, and the result shows an unlinked member of
- * its mesh without one. That member's dials may be failing at a closed port.
- */
-export function showsUnlinkedMember(result: Result | null, own: OwnState, self: PeerId): boolean {
-  if (result?.kind !== 'answers' || !own.hasQuorum || own.mesh === null) return false;
-  const { hasQuorum, id, isLeaving, mesh } = result.report;
-  if (hasQuorum || isLeaving || mesh?.state.origin !== own.mesh.state.origin) return false;
-  const voters = votersIn(own.mesh.state);
-  return voters.includes(self) && !voters.includes(id) && !own.linkedIds.has(id);
 }
 
 /** Returns the fields of this peer's discovery report that decide who bootstraps (rule 13.4). */

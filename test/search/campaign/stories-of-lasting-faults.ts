@@ -66,6 +66,7 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
     },
   },
 
+  // An instance that opens no connections must stay out, and the vote must come to rest.
   'lasting-egress-rule': {
     ...base,
     warm: 2,
@@ -76,26 +77,9 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
       for (const { id } of healthy) networkOf(run).link(added.id, id).refuse();
       await run.pass(80);
       await requireSameVoters(run, voter);
-      await requireGrants(run);
-    },
-  },
-
-  // One instance reaches only a member that cannot vote, so the vote must come to rest.
-  'lasting-lockout': {
-    ...base,
-    warm: 2,
-    async play(run) {
-      const voter = run.pick('voter');
-      const candidates = [...run.deployment.instances];
-      const member = run.add(3);
-      const lockedOut = run.add(3);
-      for (const candidate of candidates) {
-        networkOf(run).link(candidate.id, member.id).refuse();
-        cut(run, candidate, lockedOut);
-      }
-      await run.pass(80);
-      await requireSameVoters(run, voter);
-      await requireGrants(run, [...candidates, member]);
+      await requireGrants(run, healthy);
+      const { ready } = added.peer.health();
+      run.check('liveness', !ready, 'A faulty instance is ready, so a rollout would continue');
     },
   },
 

@@ -371,7 +371,7 @@ export class World {
   #notesFor(peer: Peer, links: number): readonly LinkedNote[] {
     const noteOf = (sender: Peer, receiver: LinkedNote | null): LinkedNote => {
       const discovery = this.#discoveries.at(sender.get('discovery'));
-      return { address: discovery.address, ...discovery.noteFor(receiver) };
+      return { address: discovery.address, id: sender.id, ...discovery.noteFor(receiver) };
     };
     const own = links === 0 ? null : noteOf(peer, null);
     if (own?.isListed !== false) return [];

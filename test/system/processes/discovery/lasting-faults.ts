@@ -32,15 +32,16 @@ const faults = [
 
 const firewalls: readonly Firewall[] = ['drop', 'reject', 'ICMP reject'];
 
-/** Only a voter's dial ends these lockouts. They run with one firewall, to keep the suite short. */
-const oneWayFaults = [
-  { title: 'two restarts beside a closed port', load: 'work', inject: restartBothBesideClosedPort },
-  { title: 'a restart without outbound connections', load: 'work', inject: restartWithoutEgress },
-] as const;
+/** Only the voter's dial ends this lockout. It runs with one firewall, to keep the suite short. */
+const twoRestarts = {
+  title: 'two restarts beside a closed port',
+  load: 'work',
+  inject: restartBothBesideClosedPort,
+} as const;
 
 export function lastingFaultCases(plan: Plan): Case[] {
   return firewalls.flatMap((how) => {
-    const selected = how === 'drop' ? [...faults, ...oneWayFaults] : faults;
+    const selected = how === 'drop' ? [...faults, twoRestarts] : faults;
     const inRunningMesh = selected.map(({ title, load, inject }) => {
       const name = `lasting ${how}: ${title}`;
       const work = (fleet: Fleet) => play(fleet, { name, inject, how });
@@ -131,15 +132,6 @@ async function restartBothBesideClosedPort(
 ): Promise<void> {
   await fleet.site.closePort(instances.oldest.host, 7400, how);
   await Promise.all([restart(fleet, instances.middle), restart(fleet, instances.youngest)]);
-}
-
-async function restartWithoutEgress(
-  fleet: Fleet,
-  instances: Instances,
-  how: Firewall,
-): Promise<void> {
-  await fleet.site.blockEgress(instances.youngest.host, 7400, how);
-  await restart(fleet, instances.youngest);
 }
 
 async function restart(fleet: Fleet, instance: Instance): Promise<void> {

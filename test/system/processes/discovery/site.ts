@@ -127,13 +127,6 @@ export class Site {
     return () => this.run(host, ['nft', 'delete table inet port']);
   }
 
-  /** Blocks new connections from a host to that port on other hosts. */
-  async blockEgress(host: Host, port: number, how: Firewall): Promise<void> {
-    const rule = `oifname eth0 tcp dport ${port} tcp flags & (syn | ack) == syn ${verdicts[how]}`;
-    const chain = `type filter hook output priority 0; ${rule};`;
-    await this.run(host, ['nft', `table inet egress { chain output { ${chain} }; }`]);
-  }
-
   async #begin({ search }: Layout): Promise<void> {
     this.#hub = await this.#newHost('--net', '--mount');
     // A bridge without an address of its own changes it as hosts come and go.

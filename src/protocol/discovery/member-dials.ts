@@ -1,0 +1,50 @@
+/**
+ * Decides when the only voter dials a member (rule 13.23). Normally the member dials, so a closed
+ * port on the voter's host would lock out every other instance.
+ */
+
+import type { PeerId } from '../model/ids.ts';
+import { freshMs } from './contacts.ts';
+import type { OwnState } from './own-state.ts';
+import type { LinkedNote, Report } from './report.ts';
+
+interface Member {
+  /** When it last reported this mesh without a quorum. */
+  readonly heardAt: number;
+  readonly isDialed: boolean;
+}
+
+export class MemberDials {
+  readonly #self: PeerId;
+  readonly #members = new Map<PeerId, Member>();
+
+  constructor(self: PeerId) {
+    this.#self = self;
+  }
+
+  /** Records a response to this peer's query, and returns whether to dial its sender. */
+  onResponse(report: Report, own: OwnState): boolean {
+    if (!this.#showsUnlinkedMember(report, own)) return false;
+    for (const [id, { heardAt }] of this.#members) {
+      if (own.now - heardAt > freshMs && !own.linkedIds.has(id)) this.#members.delete(id);
+    }
+    // Wait for a second response, because a member usually links by itself before then.
+    const isRepeated = this.#members.has(report.id);
+    // If a candidate has linked by itself, the fault may be on the reporting host. That host must
+    // not become ready or get a vote, and the candidate can take over the vote instead.
+    const isDialed = isRepeated && !own.linkedNotes.some((note) => this.#isUndialedCandidate(note));
+    this.#members.set(report.id, { heardAt: own.now, isDialed });
+    return isDialed;
+  }
+
+  #showsUnlinkedMember({ hasQuorum, id, isLeaving, mesh }: Report, own: OwnState): boolean {
+    if (!own.hasQuorum || own.mesh === null || hasQuorum || isLeaving) return false;
+    const { configuration, origin } = own.mesh.state;
+    const isOnlyVoter = configuration.voters.every((voter) => voter === this.#self);
+    return isOnlyVoter && mesh?.state.origin === origin && !own.linkedIds.has(id);
+  }
+
+  #isUndialedCandidate({ address, id, isCommand }: LinkedNote): boolean {
+    return address !== null && !isCommand && !this.#members.get(id)?.isDialed;
+  }
+}
