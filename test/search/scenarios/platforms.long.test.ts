@@ -6,6 +6,7 @@ import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 import { failureOf } from '../campaign/failure-of.ts';
+import { partition } from '../campaign/firewall.ts';
 
 test.each([
   ['a waiter gets the lock of a killed member within 1 s', 'takeover-member-of-2'],
@@ -125,12 +126,8 @@ test.each(['dns', 'kubernetes'] as const)(
       await sim.sleep(2_000);
       const two = deployment.voters.slice(0, 2);
       const others = sim.nodes.filter((node) => !two.includes(node));
-      const ids = two.map(({ id }) => id);
-      // A plain `reject` lets the open connections time out, and refuses new ones.
-      deployment.isolate(ids, { for: 12_000 });
-      await sim.sleep(12_000);
-      deployment.isolate(ids, { refuses: true });
-      await sim.sleep(90_000);
+      partition(sim, two, 'reject');
+      await sim.sleep(102_000);
       expect(others.filter(({ peer }) => peer.health().ready)).toEqual([]);
       const messages = others.map(({ peer }) => peer.status().discovery?.waiting?.message);
       expect(messages).toEqual(Array(3).fill(expect.stringMatching(/timed out.*firewall/)));
