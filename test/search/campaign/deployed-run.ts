@@ -64,6 +64,7 @@ export interface Measures {
   /** The longest time without a grant, except in `warm`. */
   gapMs: number;
   instancesMax: number;
+  outcome?: string | undefined;
 }
 
 export function deployedSetup(
@@ -99,6 +100,8 @@ export class DeployedRun extends JudgedRun {
   readonly platformEffects: PlatformEffects;
   severity: Severity;
   hasOneMesh = true;
+  /** If the story sets this, the campaign prints how many runs had each outcome. */
+  outcome: string | undefined;
   readonly #measures: Measures = { gapMs: 0, instancesMax: 0 };
   /** Begins when the first free lock since the last grant is asked for. */
   #budget: Budget | null = null;
@@ -172,7 +175,7 @@ export class DeployedRun extends JudgedRun {
     this.check('liveness', hasMesh() === (blocked === undefined), this.#describe());
     if (blocked === undefined) await this.#end();
     else this.check('warnings', service.warnings.has(blocked), `No peer warns of ${blocked}`);
-    return this.#measures;
+    return { ...this.#measures, outcome: this.outcome };
   }
 
   /** Starts instances, and returns at the moment at which the last is ready. */

@@ -86,6 +86,10 @@ async function campaign(): Promise<readonly string[]> {
   for (const [title, ms] of [...gaps].sort()) {
     console.log(`  ${title}: at most ${(ms / 1_000).toFixed(1)} s without a grant`);
   }
+  const outcomes = reports.flatMap(({ outcome }) => outcome ?? []).sort();
+  for (const outcome of new Set(outcomes)) {
+    console.log(`  ${outcome} in ${outcomes.filter((it) => it === outcome).length} runs`);
+  }
   const small = reports.filter(({ instancesMax = Infinity }) => instancesMax <= 3);
   if (flags.discovery) console.log(`${small.length} runs passed with 1 to 3 instances`);
   const needsGoals = flags.only === undefined && !flags.discovery;

@@ -33,6 +33,8 @@ export class Service {
   readonly leaders: Map<Peer, () => string | undefined> = new Map();
   /** The longest time between two tries of an instance so far. */
   tryMsMax: number = tryMs;
+  /** Whether a lock has had two holders. Only a story that allows split brain survives that. */
+  hasHadTwoHolders = false;
   readonly #run: DeployedRun;
   readonly #holdings = new Map<string, Holding>();
   readonly #fires = new Set<number>();
@@ -167,6 +169,7 @@ export class Service {
     run.onGrant();
     const before = this.#holdings.get(name);
     this.#holdings.set(name, holding);
+    if (before?.lock.held && this.#runs(before.process)) this.hasHadTwoHolders = true;
     if (before !== undefined && run.hasOneMesh) this.#compare(before, holding, name);
     const signal = AbortSignal.any([process.signal, lock.signal]);
     await process.sleep(ms, { signal }).catch(() => {});

@@ -12,6 +12,7 @@ import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfExitedVoters } from './stories-of-exited-voters.ts';
 import { storiesOfFaults } from './stories-of-faults.ts';
+import { storiesOfFirewalls } from './stories-of-firewalls.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
 import { storiesOfLastingFaults } from './stories-of-lasting-faults.ts';
@@ -67,6 +68,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, storiesOfAnnouncements],
   [1, storiesOfBusyHosts],
   [1, storiesOfLastingFaults],
+  [1, storiesOfFirewalls],
   [7, storiesOfOrdinaryDays],
 ]);
 
