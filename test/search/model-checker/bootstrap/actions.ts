@@ -132,6 +132,17 @@ function processActions(world: World, peer: Peer): readonly Action[] {
       take: () => peer.crash(),
     },
     {
+      name: `restart ${peer.id}`,
+      isPossible() {
+        if (!world.scope.restartable?.includes(peer.id)) return false;
+        return peer.hasExited && peer.has('isListed');
+      },
+      take() {
+        world.start(peer);
+        world.publish(peer);
+      },
+    },
+    {
       name: `unlist ${peer.id}`,
       isPossible: () => peer.hasExited && peer.has('isListed'),
       take: () => peer.set('isListed', 0),
@@ -280,7 +291,8 @@ function questionActions(world: World, from: Peer, to: Peer): readonly Action[] 
   const pair = `${from.id}>${to.id}`;
   const { index } = to;
   const isAt = (stage: number): boolean => from.stages[index] === stage;
-  const isOpen = (): boolean => to.has('isRunning') && from.reaches(to);
+  const isPortOpen = !world.scope.closedPorts?.includes(to.id);
+  const isOpen = (): boolean => isPortOpen && to.has('isRunning') && from.reaches(to);
   const finish = (key: string, result: Result): void => {
     from.endQuestion(index);
     if (!from.has('isRunning')) return;

@@ -34,6 +34,7 @@ const namesByScope = {
   'dns-vote-moves': ['past-quorum-is-ignored'],
   'dns-voter-crash': ['end-in-a-mesh-is-ignored'],
   'dns-silent-crash': ['silence-restarts-nothing'],
+  'dns-closed-ports': ['blocked-rival-stays-ready'],
   'dns-never-listed': ['never-listed-voter-waits-longer'],
   'k8s-late-listing': ['clear-before-listed'],
   'k8s-old-list': ['lease-starts-from-an-old-list'],

@@ -87,6 +87,10 @@ export interface BootstrapScope {
   readonly hanging?: string;
   /** Whether the partition is a firewall that refuses connections. By default, they time out. */
   readonly isFirewall?: boolean;
+  /** The peers whose ports refuse all connections. Their own queries still work. */
+  readonly closedPorts?: string;
+  /** The peers that may start again after a crash, with the same address and ID. */
+  readonly restartable?: string;
   /**
    * Whether the old mesh begins with its quorum. A voter then keeps its quorum, and a member keeps
    * its own while it reaches the voter. Peers with a quorum are linked, and a vote moves only over

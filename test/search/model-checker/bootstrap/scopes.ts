@@ -256,6 +256,22 @@ export const bootstrapScopes: readonly BootstrapScope[] = [
     prelude: 'list a, list b, ask a>b, timeout a>c',
     goals: ['a opens', 'b opens'],
   },
+  {
+    name: 'bootstrap-dns-closed-ports',
+    description: 'two rivals refuse connections, and the only peer that responds to both restarts',
+    platform: 'dns',
+    peers: ['new', 'new', 'new'],
+    active: 'ab',
+    closedPorts: 'ab',
+    victims: 'c',
+    restartable: 'c',
+    // The new mesh has a single voter, which cannot lose its quorum.
+    isHealthy: true,
+    // After its restart, c needs up to three beats to tell each rival of the other (rule 13.8).
+    timing: { beatMs: 1_000, delayMs: 1_000, leaseMs: 3_000 },
+    budgets: { beats: 6, crashes: 1 },
+    goals: ['a opens', 'rival announcements', 'opens after all crashes'],
+  },
   ...listingScopes,
   ...holderScopes,
 ];

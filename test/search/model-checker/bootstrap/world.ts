@@ -199,8 +199,10 @@ export class World {
     this.step(peer, `asked ${number} ${isLate}`, () => {
       let report = this.reports.at(number);
       if (isLate) report = { ...report, hasQuorum: true, leads: false, list: [] };
-      // A passive peer asks no one, so addresses would only multiply its states.
-      if (!peer.isActive) report = { ...report, address: null, list: [] };
+      // A passive peer asks no one, so addresses would only multiply its states. Beside
+      // closed ports, it needs them to name the first peer in line (rule 13.8).
+      const address = this.scope.closedPorts === undefined ? null : report.address;
+      if (!peer.isActive) report = { ...report, address, list: [] };
       return { type: 'asked', report: this.#discoveries.constant(report) };
     });
   }
