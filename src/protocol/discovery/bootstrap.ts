@@ -398,10 +398,10 @@ export class Bootstrap {
 
   /** Returns a reason to wait if the refusals may come from a firewall, and not from exits. */
   #firewallIn({ booting, contacts, now, stopped }: Survey): Progress | null {
+    if (!this.#options.platform.hasFirewalls) return null;
     if (hasHiddenRival(contacts, now)) return asking;
     // A firewall that refuses connections would give each instance its own mesh. This peer and the
     // responding addresses together must therefore outnumber the refusing addresses (rule 13.8).
-    if (!this.#options.platform.hasFirewalls) return null;
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
@@ -431,8 +431,10 @@ function hasHiddenRival(contacts: readonly Contact[], now: number): boolean {
   const named = reports.map(({ firstInLine }) => firstInLine);
   // A blocked peer yields only to one that reaches every address.
   const hasYielded = reports.some(({ leads, wait }) => !leads && wait?.code === 'silent-address');
+  // A joining peer has heard a quorum, even if an announcement has since made it leave that mesh.
+  const hearsQuorum = reports.some(({ wait }) => wait?.code === 'joining');
   return contacts.some(({ address, result }) => {
-    return result?.kind === 'refuses' && (hasYielded || named.includes(address));
+    return result?.kind === 'refuses' && (hasYielded || hearsQuorum || named.includes(address));
   });
 }
 

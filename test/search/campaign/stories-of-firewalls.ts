@@ -43,13 +43,13 @@ async function startBehindClosedPorts(run: DeployedRun): Promise<string> {
   const count = sim.random.pick([3, 3, 4, 5, 6]);
   const closedCount = sim.random.between(2, Math.ceil(count / 2));
   const closed = Array.from({ length: closedCount }, () => deployment.add({ boot: run.ms(0, 1) }));
-  const situation = close(run, closed, count);
+  closePorts(sim, closed);
   const open = Array.from({ length: count - closedCount }, () => {
     return deployment.add({ boot: run.ms(0, 8) });
   });
   await run.pass(8, 25);
   await restartSome(run, sim.random.chance(0.7) ? open : deployment.instances);
-  return situation;
+  return 'closed ports';
 }
 
 /** The ports close in a working mesh, whose links last until the restarts. */
@@ -60,21 +60,9 @@ async function closeOpenPorts(run: DeployedRun): Promise<string> {
   const nodes = sim.random.chance(0.5)
     ? votersFirst(run)
     : sim.random.shuffled(deployment.instances);
-  const situation = close(run, nodes.slice(0, sim.random.between(1, count - 1)), count);
+  closePorts(sim, nodes.slice(0, sim.random.between(1, count - 1)));
   await restartSome(run, nodes);
-  return situation;
-}
-
-/**
- * Closes ports among `count` instances. Rule 13.8 has a gap if three peers behind closed ports can
- * each outnumber their refusals. One has a mesh, and the second one's queries make the responding
- * peers resign from it, so the third never sees that mesh.
- */
-function close(run: DeployedRun, nodes: readonly SimNode[], count: number): string {
-  closePorts(run.sim, nodes);
-  if (nodes.length < 3 || count - nodes.length < 2) return 'closed ports';
-  allowSplitBrain(run);
-  return 'three closed ports beside two open ones';
+  return 'closed ports';
 }
 
 /** A firewall partitions a working mesh. */
