@@ -42,6 +42,7 @@
  *     cut a · mend a                make a unresponsive to all other peers, or reconnect it
  *     drop a b · reject a b         a firewall drops or refuses connections between a and b
  *     accept a b                    removes that firewall
+ *     egress a                      a firewall refuses the connections that a opens
  *     timeout a b                   a's link to b has timed out
  *     nolinks a [no]                a responds to queries, but cannot link; `no` reverts this
  *     note a · late a b             save a's discovery report, and deliver it to b later
@@ -97,6 +98,7 @@ interface Peer {
   /** The peers that have linked, while it has made its mesh and not opened it. */
   gathered?: Set<string> | undefined;
   hasNoLinks?: boolean;
+  hasNoEgress?: boolean;
   timedOut?: OwnState['timedOut'];
   wakesAt: number;
   shown: string;
@@ -181,6 +183,7 @@ class Player {
     else if (command === 'accept')
       for (const pair of [`${id} ${more}`, `${more} ${id}`]) this.#firewall.delete(pair);
     else if (command === 'timeout') set({ timedOut: new Map([[peerId(more), more]]) });
+    else if (command === 'egress') set({ hasNoEgress: true });
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
@@ -348,7 +351,7 @@ class Player {
 
   #ask(peer: Peer, address: string): Result {
     const other = this.#peers.get(address.replace(/6$/, ''));
-    if (other === undefined || other.refuses) return { kind: 'refuses' };
+    if (other === undefined || other.refuses || peer.hasNoEgress) return { kind: 'refuses' };
     if (this.#firewall.get(`${peer.id} ${other.id}`) === 'reject') return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '', cause: 'timeout' };
     if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };
