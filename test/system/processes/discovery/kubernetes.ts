@@ -189,7 +189,8 @@ async function crash(cluster: Cluster): Promise<void> {
     await kubelet.until('the other pod votes', () => logbook.voters().includes(survivor));
     await logbook.settled(1);
   };
-  await logbook.runStep('the voter of 2 crashes, and stays down', 'the mesh', step, msMax.crash);
+  const name = 'the voter of 2 crashes, and stays down';
+  await logbook.runStep(name, 'the mesh', step, msMax.founding);
 }
 
 /** Kubernetes does not wait for the end of an old pod, so all voters are Terminating at once. */
