@@ -6,12 +6,15 @@ import { swarm } from 'lockmesh/sim';
 import pg from 'pg';
 import { mockGateway } from './mocks.mjs';
 
+// The job's faults take about six seconds. The rest must leave room for several late payments.
+const faultsMs = 40_000;
+
 export const options = {
   seeds: 10,
   twice: true,
   peer: { lease: 1_000 },
   startTime: new Date('2026-01-01T02:59:55Z'),
-  faults: swarm({ for: 20_000, requests: true, resets: true }),
+  faults: swarm({ for: faultsMs, requests: true, resets: true }),
 };
 
 const url = process.env.TEST_DATABASE_URL;
@@ -22,12 +25,14 @@ await db.connect();
 
 const accounts = 6;
 
+// a1 and a2 share the funds for one payment, so that a late payment often finds them gone.
 // The trigger also catches an overdraft that a later payment covers.
 const setUp = `
   drop schema public cascade;
   create schema public;
   ${readFileSync(new URL('../schema.sql', import.meta.url))}
   insert into accounts select 'a' || generate_series(1, ${accounts}), 100;
+  update accounts set deposit = 0 where id = 'a2';
   create table overdrafts (like balances);
   create function audit() returns trigger language plpgsql as
     'begin insert into overdrafts select * from balances where balance < 0; return null; end';
@@ -45,7 +50,7 @@ export async function scenario(sim) {
     void sendPayments(sim, node, accepted);
   }
 
-  await sim.sleep(20_000);
+  await sim.sleep(faultsMs);
   sim.heal();
   const paid = "select distinct account from invoices where state = 'paid'";
   while ((await count(paid)) < accounts) await sim.sleep(1_000);
@@ -62,11 +67,11 @@ export async function scenario(sim) {
   assert.equal(await count('table invoices'), accounts, 'A fee was billed twice');
   assert.equal(charges.size, accounts, 'An invoice was charged twice');
   assert.equal(await count(workers, now, '%"invoices"%'), 1, 'Exactly one worker must be running');
-  sim.sometimes('many payments are accepted', accepted.length > 20);
+  sim.sometimes('many payments are accepted', accepted.length > 40);
 }
 
 async function sendPayments(sim, { id }, accepted) {
-  while (sim.now < 20_000) {
+  while (sim.now < faultsMs) {
     await sim.sleep(500 - (Date.now() % 500)); // in step, so that requests compete
     const [payer, payee] = sim.random.shuffled(['a1', 'a2']);
     await pay(id, { payer, payee, memo: `${id} at ${sim.now}` }, accepted);
