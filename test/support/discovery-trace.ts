@@ -45,6 +45,7 @@
  *     egress a                      a firewall refuses the connections that a opens
  *     timeout a b                   a's link to b has timed out
  *     nolinks a [no]                a responds to queries, but cannot link; `no` reverts this
+ *     noquorum a                    a has no quorum in its current mesh, even as a voter
  *     note a · late a b             save a's discovery report, and deliver it to b later
  *     mute x y · mute list          delay the results of queries to x and y, or of lookups
  *     answer                        delivers the delayed results
@@ -98,6 +99,7 @@ interface Peer {
   /** The peers that have linked, while it has made its mesh and not opened it. */
   gathered?: Set<string> | undefined;
   hasNoLinks?: boolean;
+  originWithoutQuorum?: number | undefined;
   hasNoEgress?: boolean;
   timedOut?: OwnState['timedOut'];
   wakesAt: number;
@@ -185,6 +187,8 @@ class Player {
     else if (command === 'timeout') set({ timedOut: new Map([[peerId(more), more]]) });
     else if (command === 'egress') set({ hasNoEgress: true });
     else if (command === 'nolinks') set({ hasNoLinks: more !== 'no' });
+    else if (command === 'noquorum')
+      set({ originWithoutQuorum: this.#peer(id).mesh?.state.origin });
     else if (command === 'note') this.#noted.set(id, this.#reportOf(this.#peer(id)));
     else if (command === 'late') this.#readLate(id, this.#peer(more));
     else if (command === 'mute') this.#mute = words;
@@ -384,7 +388,8 @@ class Player {
       return it.mesh?.state.origin === mesh?.state.origin && this.#reaches(peer, it);
     });
     const voter = linked.find((it) => it.id === mesh?.state.configuration.voters[0]);
-    const hasQuorum = voter !== undefined && voter.gathered === undefined;
+    const lacksQuorum = mesh?.state.origin === peer.originWithoutQuorum;
+    const hasQuorum = voter !== undefined && voter.gathered === undefined && !lacksQuorum;
     // A bootstrapping peer keeps the SETTLED of a peer that has left since.
     for (const { id } of linked) peer.gathered?.add(id);
     const gathered = [...(peer.gathered ?? [])].map(peerId);
