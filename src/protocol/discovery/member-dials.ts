@@ -9,6 +9,7 @@ import type { OwnState } from './own-state.ts';
 import type { LinkedNote, Report } from './report.ts';
 
 interface Member {
+  readonly address: string | null;
   /** When it last reported this mesh without a quorum. */
   readonly heardAt: number;
   readonly isDialed: boolean;
@@ -32,9 +33,18 @@ export class MemberDials {
     const isRepeated = this.#members.has(report.id);
     // If a candidate has linked by itself, the fault may be on the reporting host. That host must
     // not become ready or get a vote, and the candidate can take over the vote instead.
-    const isDialed = isRepeated && !own.linkedNotes.some((note) => this.#isUndialedCandidate(note));
-    this.#members.set(report.id, { heardAt: own.now, isDialed });
+    const isReached = own.linkedNotes.some((note) => this.#isUndialedCandidate(note));
+    const isDialed = isRepeated && !isReached && !this.#isOnlyNewcomer(report);
+    this.#members.set(report.id, { address: report.address, heardAt: own.now, isDialed });
     return isDialed;
+  }
+
+  /**
+   * Returns whether the member has never had a quorum, and no other instance has failed to link. It
+   * may be a release that cannot open connections, and must not replace the only healthy instance.
+   */
+  #isOnlyNewcomer({ address, lastQuorum }: Report): boolean {
+    return !lastQuorum && [...this.#members.values()].every((it) => it.address === address);
   }
 
   #showsUnlinkedMember({ hasQuorum, id, isLeaving, mesh }: Report, own: OwnState): boolean {

@@ -119,8 +119,12 @@ export class Reachability {
    */
   mayEndLockout(member: Note, view: LinkView): boolean {
     if (view.state.configuration.voters.length > 1 || member.isCommand) return false;
+    // The voter's dials may be about to end the lockouts. A dialed member may be unable to open
+    // connections, and could then never pass on the vote.
+    if (this.lockouts.list(view.now).some(({ peer }) => peer === member.id)) return false;
+    const unlinked = this.#lockedOut.filter((id) => !view.linked.has(id));
     const isUntried = (id: PeerId): boolean => !this.#tried.get(id)?.voters.has(member.id);
-    return isEpochOld(view) && this.#lockedOut.some(isUntried);
+    return isEpochOld(view) && unlinked.some(isUntried);
   }
 
   #rememberVoter({ now, state }: LinkView): void {

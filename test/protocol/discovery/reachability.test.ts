@@ -81,6 +81,23 @@ describe('a lockout', () => {
     expect(mayMove('x', 'w', 14)).toBe(true);
     expect(mayMove('x', 'y', 20)).toBe(true);
   });
+
+  test('does not move the vote once the voter has dialed the locked-out peer', () => {
+    const reachability = new Reachability();
+    const view = viewOf('x', { y: {}, z: { lockedOut: 'y' } }, leaseMs);
+    reachability.review(view);
+    expect(reachability.mayEndLockout({ id: 'y' }, view)).toBe(false);
+    expect(reachability.mayEndLockout({ id: 'z' }, view)).toBe(false);
+  });
+
+  test('does not move the vote to a member that has only just been dialed', () => {
+    const reachability = new Reachability();
+    const view = viewOf('x', { y: {}, z: { lockedOut: 'w' } }, leaseMs);
+    reachability.lockouts.hear(joining, leaseMs);
+    reachability.review(view);
+    expect(reachability.mayEndLockout({ id: 'y' }, view)).toBe(false);
+    expect(reachability.mayEndLockout({ id: 'z' }, view)).toBe(true);
+  });
 });
 
 test.each([

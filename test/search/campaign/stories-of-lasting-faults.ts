@@ -83,13 +83,54 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
     },
   },
 
+  // To a single instance, a release that opens no connections looks like its own closed port.
+  'lasting-egress-rule-in-a-rollout': {
+    ...base,
+    warm: 1,
+    async play(run) {
+      const healthy = run.pick('voter');
+      const added = run.add(2);
+      networkOf(run).link(added.id, healthy.id).refuse();
+      await run.pass(80);
+      await requireGrants(run, [healthy]);
+      const { ready } = added.peer.health();
+      run.check('liveness', !ready, 'A faulty instance is ready, so a rollout would continue');
+    },
+  },
+
+  // The second faulty instance makes the voter dial both. Neither could pass on the only vote.
+  'lasting-egress-rule-on-two-hosts': {
+    ...base,
+    warm: 1,
+    async play(run) {
+      const healthy = run.pick('voter');
+      const network = networkOf(run);
+      const first = run.add(2);
+      network.link(first.id, healthy.id).refuse();
+      await run.pass(40);
+      const second = run.add(3);
+      network.link(second.id, healthy.id).refuse();
+      network.link(second.id, first.id).refuse();
+      network.link(first.id, second.id).refuse();
+      await run.pass(40);
+      const keepsVote = run.deployment.voters.includes(healthy);
+      run.check('churn', keepsVote, 'The only healthy instance has lost its vote');
+      await requireGrants(run, [healthy]);
+    },
+  },
+
   // The oldest instance bootstraps, so the closed port belongs to the only voter.
   'lasting-closed-port': {
     ...base,
     async play(run) {
       const first = run.add(1);
       await run.pass(0.5, 2);
-      const others = run.sim.random.pick([[2], [2, 3], [2, 3, 1, 2]]).map((it) => run.add(it));
+      const others = run.sim.random
+        .pick([
+          [2, 3],
+          [2, 3, 1, 2],
+        ])
+        .map((it) => run.add(it));
       for (const { id } of others) networkOf(run).link(id, first.id).refuse();
       await run.pass(120);
       await requireSameVoters(run, first);
