@@ -145,9 +145,15 @@ async function rejectedMajority(fleet: Fleet): Promise<void> {
     await logbook.settled(2, away);
     await staysBlocked(fleet, away);
     const advice = /link timed out, and its address now refuses.*open the port in the firewall/;
-    const { exitCode, output } = await fleet.doctor(first(away));
-    assert.match(output, advice);
-    assert.equal(exitCode, 1);
+    // Linux limits the rate of ICMP errors, so some queries time out instead of being refused.
+    let report = '';
+    for (let attempt = 0; attempt < 10 && !advice.test(report); attempt++) {
+      const { exitCode, output } = await fleet.doctor(first(away));
+      assert.equal(exitCode, 1);
+      assert.match(output, /open the port in the firewall/i);
+      report = output;
+    }
+    assert.match(report, advice);
     await logbook.until('a blocked peer says what to do', () => {
       const warnings = away.flatMap((it) => it.incidents).filter(({ type }) => type === 'warning');
       return warnings.some(({ message }) => advice.test(message));
