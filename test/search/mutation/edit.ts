@@ -38,6 +38,11 @@ export function applyEdit(source: string, { file, find, replace }: Edit): string
   return source.slice(0, place.start) + renamed + after;
 }
 
+/** Returns the words of the code, except for those in comments and strings. */
+export function wordsOf(code: string): ReadonlySet<string> {
+  return new Set(tokensOf(code).flatMap(([word]) => (/^[#a-z_$]/i.test(word) ? [word] : [])));
+}
+
 function tokensOf(code: string): RegExpExecArray[] {
   return [...code.matchAll(token)].filter(([word]) => !ignored.test(word));
 }
