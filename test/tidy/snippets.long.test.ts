@@ -80,6 +80,8 @@ const kinds = Object.entries({
   client: /createClient/,
   // customer-jobs.long.test.ts runs this through a rolling update and a crash.
   customers: /listCustomers/,
+  // streams.long.test.ts serves these to slow and disconnecting clients.
+  stream: /function chat\(/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,
   page: /peer\.page\(/,
