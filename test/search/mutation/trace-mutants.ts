@@ -78,7 +78,7 @@ One IPv4 record hides all IPv6 records, so a new instance bootstraps and causes 
   },
   {
     wrong: /b founds/,
-    ...parseMutant(`founder-ignores-an-obstacle: check obstacle, rules 13.4
+    ...parseMutant(`bootstrapper-ignores-an-obstacle: check obstacle, rules 13.4
 A peer bootstraps although other instances see a different address list.
 @ src/protocol/discovery/look-ups.ts
 - this.blocker === null && this.listSerial > 0
@@ -134,7 +134,7 @@ A peer queries a failing discovery source every second, which keeps the source t
   },
   {
     wrong: /c founds mesh 2, clock 7\n(?!.*records)/,
-    ...parseMutant(`founder-forgets-a-survivor: check survivors-without-a-port, rules 13.7
+    ...parseMutant(`bootstrapper-forgets-a-survivor: check survivors-without-a-port, rules 13.7
 A bootstrapping peer does not wait for a surviving peer's records, so an occurrence can run again.
 @ src/protocol/discovery/bootstrap.ts
 - if (clock !== noStamp) this.#survivors.add(id, address);
@@ -254,7 +254,7 @@ A holder carries over its lock to a mesh that it left, where its earlier core's 
   },
   {
     wrong: /b joins mesh 2/,
-    ...parseMutant(`founder-joins-a-rival: check rival-announcements, rules 13.17
+    ...parseMutant(`bootstrapper-joins-a-rival: check rival-announcements, rules 13.17
 A peer that has announced a bootstrap joins a rival's mesh, and then opens that mesh.
 @ src/protocol/discovery/discovery.ts
 - if (!this.#bootstrap.isAnnounced) this.#applyOutputs(

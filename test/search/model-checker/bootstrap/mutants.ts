@@ -13,11 +13,11 @@ export interface BootstrapMutant {
 }
 
 const namesByScope = {
-  holders: ['opens-before-settled', 'founder-ignores-other-holders'],
+  holders: ['opens-before-settled', 'bootstrapper-ignores-other-holders'],
   'late-report': [
     'opens-without-last-answers',
     'founds-before-all-resign',
-    'founder-keeps-its-clock',
+    'bootstrapper-keeps-its-clock',
   ],
   'hidden-voter': ['last-answers-before-last-list', 'founds-without-a-last-list'],
   'vote-relay': ['last-list-before-an-end'],
