@@ -17,8 +17,6 @@ const ratios = {
   handOverOverLockfile: ['folder.lockmesh', 'folder.proper-lockfile', 'handOverP50Ms'],
   closingScriptsOverFlock: ['scripts.20.close', 'scripts.20.flock', 'totalMs'],
   exitingScriptsOverFlock: ['scripts.20.exit', 'scripts.20.flock', 'totalMs'],
-  scriptsOverRelease: ['scripts.20.close', 'scripts.20.release', 'totalMs'],
-  scriptsCpuOverRelease: ['scripts.20.close', 'scripts.20.release', 'cpuMs'],
   fiftyScriptsOverTwenty: ['scripts.50.close', 'scripts.20.close', 'totalMs'],
 } as const;
 
@@ -64,7 +62,6 @@ const scriptTitles = {
   'proper-lockfile': 'proper-lockfile',
   close: 'lockmesh with close()',
   exit: 'lockmesh with process.exit()',
-  release: 'lockmesh 0.3.0 with close()',
 };
 
 function scriptTables(medians: Raw): readonly string[] {

@@ -8,8 +8,8 @@ export type DiscoveryMeasure = (typeof names)[number];
 
 export const discoveryMeasures: readonly DiscoveryMeasure[] = names;
 
-/** A script with lockmesh ends by `close()`, or by `process.exit()`. `release` closes 0.3.0. */
-export const scriptWays = ['flock', 'proper-lockfile', 'close', 'exit', 'release'] as const;
+/** A script with lockmesh ends by `close()`, or by `process.exit()`. */
+export const scriptWays = ['flock', 'proper-lockfile', 'close', 'exit'] as const;
 
 export type ScriptWay = (typeof scriptWays)[number];
 

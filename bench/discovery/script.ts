@@ -1,12 +1,12 @@
 /**
- * `script.js WAY FOLDER LIBRARY`: takes one lock, adds 1 to a counter in a file, and ends.
+ * `script.js WAY FOLDER`: takes one lock, adds 1 to a counter in a file, and ends.
  * Each way loads only its own library.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const [way, folder = '', library = 'lockmesh'] = process.argv.slice(2);
+const [way, folder = ''] = process.argv.slice(2);
 const counter = join(folder, 'counter');
 
 function count(): void {
@@ -20,7 +20,7 @@ else if (way === 'proper-lockfile') {
   count();
   await lock.release();
 } else {
-  const { createPeer }: typeof import('lockmesh') = await import(library);
+  const { createPeer } = await import('lockmesh');
   const peer = await createPeer({ discover: join(folder, 'mesh') });
   await peer.locks.request('counter', count);
   if (way !== 'exit') await peer.close();

@@ -2,15 +2,12 @@
  * Short scripts that start together. Each takes one lock, and ends.
  */
 
-import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { projectRoot } from '../../test/support/project-root.ts';
-import { releases, run, unpack } from '../../test/support/released.ts';
+import { fileURLToPath } from 'node:url';
 import type { Children } from '../children.ts';
 import { clockMs } from '../clock.ts';
 import { endedChildrenSeconds } from '../proc.ts';
@@ -26,18 +23,6 @@ interface ScriptFigures {
 const script = fileURLToPath(new URL('./script.js', import.meta.url));
 const scriptMsMax = 120_000;
 
-let released: string | undefined;
-
-/** Startup time depends on the bundle, so 0.3.0 is built by its own script. @returns its URL */
-async function buildRelease(): Promise<string> {
-  const folder = await unpack(
-    releases.find(({ commit }) => commit === 'ff235ef4') ?? assert.fail(),
-  );
-  symlinkSync(join(projectRoot(), 'node_modules'), join(folder, 'node_modules'));
-  await run(process.execPath, ['bundle.js'], folder);
-  return pathToFileURL(join(folder, 'dist/package/index.cjs')).href;
-}
-
 export async function measureScripts(
   children: Children,
   way: ScriptWay,
@@ -45,20 +30,18 @@ export async function measureScripts(
 ): Promise<ScriptFigures> {
   const counter = join(children.folder, 'counter');
   writeFileSync(counter, '0');
-  if (way === 'release') released ??= await buildRelease();
-  const library = (way === 'release' && released) || 'lockmesh';
   const usedBefore = endedChildrenSeconds();
   const startedMs = clockMs();
-  await Promise.all(Array.from({ length: count }, () => runScript(children, way, library)));
+  await Promise.all(Array.from({ length: count }, () => runScript(children, way)));
   const totalMs = clockMs() - startedMs;
   const counted = Number(readFileSync(counter, 'utf8'));
   if (counted !== count) throw new Error(`${count} scripts counted to ${counted} under the lock`);
   return { totalMs, cpuMs: 1_000 * (endedChildrenSeconds() - usedBefore) };
 }
 
-async function runScript(children: Children, way: ScriptWay, library: string): Promise<void> {
+async function runScript(children: Children, way: ScriptWay): Promise<void> {
   const around = way === 'flock' ? ['flock', '--no-fork', join(children.folder, 'lock')] : [];
-  const [program, ...args] = [...around, process.execPath, script, way, children.folder, library];
+  const [program, ...args] = [...around, process.execPath, script, way, children.folder];
   const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'], timeout: scriptMsMax });
   children.add(child);
   const [[code, signal], errors] = await Promise.all([once(child, 'exit'), text(child.stderr)]);

@@ -58,7 +58,6 @@ export async function runDiscovery(
         ...ifThere('flock', scriptStep('flock', count)),
         ...ifThere('proper-lockfile', scriptStep('proper-lockfile', count)),
         scriptStep('close', count),
-        ...(quick ? [] : [scriptStep('release', count)]),
         scriptStep('exit', count),
       ]),
     mesh3: [sizeStep(3, load)],
