@@ -1,4 +1,4 @@
-/** The suite schedules: the cost of registering and running jobs, compared with release 0.6.0. */
+/** The `schedules` suite: the cost of registering and running jobs, next to the last release. */
 
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
@@ -11,16 +11,12 @@ import { ratio, takeRound } from '../steps.ts';
 import { aligned, fixed } from '../text.ts';
 import { measurePhases, phases } from './measure.ts';
 
-/** The last release whose new default jobs took no lock at startup. */
-const baseline = '84790533';
-
 export async function runSchedules(
   { measures, quick, rounds: roundCount }: ScheduleFlags,
   { say }: Stage,
 ): Promise<{ readonly medians: Raw }> {
-  const release = releases.find(({ commit }) => commit === baseline) ?? assert.fail();
   const entries = {
-    [baseline]: (await build(release)).entry,
+    released: (await build(releases.at(-1) ?? assert.fail())).entry,
     today: await bundlePeer(projectRoot()),
   };
   const sizes = measures.map((size) => {
@@ -48,20 +44,20 @@ export async function runSchedules(
   const rows = sizes.flatMap(({ jobs, instances }) => {
     return Object.entries(phases).map(([phase, title]) => {
       const bothSides = (figure: string) => {
-        return ['today', baseline].map(
+        return ['today', 'released'].map(
           (side) => medians[`${jobs}.${instances}.${side}.${phase}.${figure}`],
         );
       };
-      const [cpuMs, baselineMs] = bothSides('cpuMs');
+      const [cpuMs, releasedMs] = bothSides('cpuMs');
       return [
         `${fixed(jobs)} jobs on ${instances}, ${title}`,
-        ...[...bothSides('turnMs'), cpuMs, baselineMs].map((ms) => fixed(ms)),
-        fixed(ratio(cpuMs, baselineMs) ?? undefined, 2),
+        ...[...bothSides('turnMs'), cpuMs, releasedMs].map((ms) => fixed(ms)),
+        fixed(ratio(cpuMs, releasedMs) ?? undefined, 2),
         fixed(ratio(cpuMs, jobs) ?? undefined, 2),
       ];
     });
   });
-  const head = ['in ms', 'longest turn', baseline, 'CPU', baseline, 'CPU ratio', 'CPU per job'];
+  const head = ['in ms', 'longest turn', 'released', 'CPU', 'released', 'CPU ratio', 'CPU per job'];
   say(`\n${aligned([head, ...rows])}`);
   return { medians };
 }

@@ -50,7 +50,7 @@ export async function untilAllReady(meshes: readonly Mesh[]): Promise<void> {
   await Promise.all(meshes.flat().map((child) => child.tell('ready')));
 }
 
-/** Spreads the callers over the mesh. */
+/** Spreads the callers of one lock over the mesh. */
 export async function measureLoad(mesh: Mesh, load: Load, forMs: number): Promise<Raw> {
   const key = freshPrefix();
   const span = spanAfter(100 + load.workMs, forMs);
@@ -59,7 +59,7 @@ export async function measureLoad(mesh: Mesh, load: Load, forMs: number): Promis
     mesh.map((child, at) => child.tell('run', key, { ...load, callers: shares[at] ?? 0 }, span)),
   );
   const grants = reports.map((report) => report.grants);
-  const grantsPerS = judgeBacklog(grants, load.permits ?? 1, span).permitsPerS;
+  const grantsPerS = judgeBacklog(grants, 1, span).permitsPerS;
   const cpuMsPerS = (1_000 * sum(reports.map((report) => report.cpuMs))) / forMs;
   return { grantsPerS, cpuPerGrantMs: cpuMsPerS / grantsPerS };
 }

@@ -1,6 +1,6 @@
 /** The measures of the `waiters` suite. */
 
-const names = ['killed', 'uncontended', 'capacity', 'contended'] as const;
+const names = ['killed', 'uncontended', 'contended'] as const;
 
 export type WaiterMeasure = (typeof names)[number];
 
