@@ -25,6 +25,9 @@
 //
 // If your role cannot read pg_locks and pg_stat_activity, give it a CONNECTION LIMIT.
 //
+// The guard against stalled commits sees only sessions of the same role. If instances use different
+// roles, as with dynamic credentials, a stall holds more connections: 18 instead of 6 in one run.
+//
 // A read-only database stops the whole service after `ttl`, because every instance exits.
 //
 // Any process that exits without `leave()` blocks a cold start for up to `ttl` if its address

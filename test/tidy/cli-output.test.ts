@@ -41,7 +41,10 @@ async function startMesh() {
   return { service, world, a, b, c, observer: await connect(world, 'web-a') };
 }
 
-/** Returns what a terminal shows, with IP addresses for the machines and a fixed process ID. */
+/**
+ * Returns what a terminal shows, with IP addresses for the machines and a fixed process ID. A steal
+ * takes no time on the manual clock, so it gets a duration from a run with real processes.
+ */
 async function outputOf(world: World, command: Promise<CommandResult>): Promise<string> {
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   const { lines } = await answered(world, command);
@@ -50,6 +53,7 @@ async function outputOf(world: World, command: Promise<CommandResult>): Promise<
   return [...warnings, ...lines.map((line) => `${typeof line === 'string' ? line : line.text}\n`)]
     .join('')
     .replace(/web-(\w):/g, (_, letter) => `10.9.0.${'abcd'.indexOf(letter) + 1}:`)
+    .replace(/^(Stole .* in) 0 ms/m, '$1 62 ms')
     .replaceAll(`process ${process.pid}`, 'process 32239');
 }
 
