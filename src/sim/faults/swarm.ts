@@ -63,6 +63,9 @@ export interface SwarmOptions {
    * consecutive seeds visit the job's first ten distinct writes. These faults fail up to three
    * attempts, so wait for the job instead of a fixed time.
    *
+   * Any other write is seldom hit if it makes up less than one in 40 of all writes. If your service
+   * writes a frequent heartbeat, slow it down in the test.
+   *
    * @default false
    */
   readonly requests?: boolean | undefined;
