@@ -636,6 +636,25 @@ export interface PeerOptions {
    * message on every connection at least once every 3 s, so an idle timeout of 10 s is safe. A
    * brief disconnection does not cause any locks to be lost.
    *
+   * To change the list, follow docs/fixed-voters.md#adding-removing-or-replacing-voters. These
+   * cases require extra steps:
+   *
+   * - **Going from one voter to three.** First restart the existing voter with the `listen`, `id`
+   *   and `voters` options. Do not remove these options while other voters are running, even during
+   *   a rollback. Without them, the peer runs standalone and may grant a lock that another peer
+   *   already holds.
+   * - **Removing half or more of the voters.** When you restart the voters that you are keeping,
+   *   also restart those that you are removing. Give them the new list and `members: true`, and
+   *   keep their `listen` option. Once the change is complete, a mesh without members may refuse
+   *   them with `not-a-member`. In that case, continue with the remaining steps.
+   * - **Replacing all voters.** Replace them in two changes, because the old and new lists must
+   *   share at least one ID.
+   * - **Replacing a voter that is permanently lost.** If possible, start a new process with the
+   *   lost voter's `id` instead of changing the list. If you do change the list, each restart of a
+   *   remaining voter blocks new locks for about one lease period, and held locks can be lost.
+   *   Unless you set `members: true`, the replacement does not report that it is ready until all of
+   *   those voters have restarted.
+   *
    * @default this peer alone
    */
   readonly voters?: Readonly<Record<string, string>> | undefined;

@@ -57,8 +57,19 @@ export interface SimSleepOptions {
  * If your program logs with pino, it can write to stdout, stderr, an in-memory stream or
  * `pino.destination(file)`, but not to a transport.
  *
- * These packages have restrictions, and docs/testing.md#restrictions-on-simulated-code lists more:
+ * For calls that fail the run, see docs/testing.md#restrictions-on-simulated-code. These packages
+ * do not work:
  *
+ * - Next.js and AdonisJS: All processes would share one application. Call your own functions in
+ *   `node.run` instead.
+ * - nock: It saves the real timer functions. Use msw or a mock server.
+ * - Drivers with native networking: They bypass the simulated network. Use a JavaScript driver, or
+ *   mock the client.
+ *
+ * These packages have restrictions:
+ *
+ * - Sentry: Set `registerEsmLoaderHooks: false`.
+ * - postgres.js: With `resets`, set `fetch_types: false`.
  * - undici: Import it before the run, and use its default dispatcher. The global `fetch` ignores a
  *   custom one.
  * - msw: On Node 24 and later, do not pass through a request whose body contains a `Blob`.

@@ -171,6 +171,18 @@ export const findingKinds = [
    *
    * Without `--discover`, `doctor` can miss the instance unless it is in contact with a peer that
    * runs 0.7.0 or later. This finding never appears in single-host mode.
+   *
+   * The following lockouts last until you repair the network or remove the dead host from
+   * discovery. `lockmesh doctor --discover` reports them, with this finding or a different one:
+   *
+   * - If one of three hosts is unreachable but still listed, a crash of the only voter stops all
+   *   locks.
+   * - With four or more instances or several broken links, some or all instances can be left
+   *   without locks, especially after a restart.
+   * - With two instances, a closed port can keep a new instance from getting locks.
+   * - If a member's port refuses connections, a crash of the only voter stops all locks. Restarting
+   *   that member ends the lockout.
+   * - A host that cannot open connections cannot join a healthy mesh, and can block a bootstrap.
    */
   'locked-out',
   /**
