@@ -636,6 +636,11 @@ export interface PeerOptions {
    * message on every connection at least once every 3 s, so an idle timeout of 10 s is safe. A
    * brief disconnection does not cause any locks to be lost.
    *
+   * You can change the addresses of all voters in a single rolling update, provided that the voters
+   * have state files or that both the old and the new URLs work during the update. If a new URL
+   * contains a password or a query string, configure the members with it before you restart the
+   * voter.
+   *
    * To change the list, follow docs/fixed-voters.md#adding-removing-or-replacing-voters. These
    * cases require extra steps:
    *
