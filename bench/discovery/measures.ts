@@ -16,7 +16,7 @@ import { formMesh, runningOf, startInstances } from './instances.ts';
 export interface Load {
   readonly pairs: number;
   readonly handOvers: number;
-  /** The wait after a mesh has formed, in which its instances finish their start. */
+  /** The wait after a mesh has formed, which keeps the tail of a large startup out of the p99. */
   readonly settleMs: number;
   readonly idleMs: number;
   readonly leaseMs: number;

@@ -22,7 +22,10 @@ export interface FreeCost {
   readonly lockUs: number;
 }
 
-/** The side `orders` gets the same orders and makes no call. It is the benchmark's own cost. */
+/**
+ * `orders` is the control: it receives the same commands, but makes no calls. Its CPU time is
+ * subtracted, because the command overhead would pull the ratio for a small burst toward 1.
+ */
 type Side = 'permit' | 'lock' | 'orders';
 
 export interface FreeTimes {

@@ -71,7 +71,8 @@ export function measureMany(
   rounds: number,
   measures: readonly ScaleMeasure[],
 ): Promise<readonly Raw[]> {
-  // What engines tidy up while they are idle, for half a minute after much was kept, is not ours.
+  // V8's memory reducer collects several times in the 30 s after the heap has grown, which takes
+  // much longer for a larger heap. That is a one-time cost, so these meshes disable the reducer.
   const mesh = { voters: 3, calm: true };
   return withMeshes([mesh, mesh], async ([none, full]) => {
     if (none === undefined || full === undefined) return [];

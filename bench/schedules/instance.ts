@@ -17,7 +17,10 @@ export interface Orders {
   shiftClock(offsetMs: number): void;
   begin(): Promise<void>;
   progress(): Promise<{ runs: number; isIdle: boolean }>;
-  /** `ran` has the job number of each run since the last call. */
+  /**
+   * `cpuMs` includes the thread pool, but not kernel threads. `turnMs` includes a sampling interval
+   * of up to 20 ms. `ran` has the job number of each run since the last call.
+   */
   end(): { cpuMs: number; turnMs: number; ran: number[]; warnings: string[] };
   close(): Promise<void>;
 }

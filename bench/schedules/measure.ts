@@ -74,6 +74,7 @@ async function measure(load: Load, children: Children, fail: (error: Error) => v
   }
 
   async function finish(all: Instances, phase: Phase, runs: number): Promise<void> {
+    // Waiting until the instances are idle also counts their background flushes and deletes.
     await until('the instances have finished', () => isIdleAfter(all, runs), patienceMs);
     const results = await Promise.all(all.map((child) => child.tell('end')));
     const warnings = results.flatMap((it) => it.warnings);
@@ -87,6 +88,7 @@ async function measure(load: Load, children: Children, fail: (error: Error) => v
 
   const all = await start('new');
   for (const phase of ['first', 'later'] as const) {
+    // Move the instances' wall clock to just before the next due time.
     due += hourMs;
     offsetMs = due - noticeMs - leadMs - Date.now();
     for (const child of all) child.post('shiftClock', offsetMs);
