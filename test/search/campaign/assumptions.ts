@@ -1,7 +1,13 @@
 /**
  * Keeps the faults of a rolling update within assumptions A, B and C (section 16). Any fault is
  * allowed until an entire start quorum is starting at the same time. The network then stays healthy
- * until all nodes are ready.
+ * until all nodes are ready (A).
+ *
+ * A removed voter that missed a step of the change counts as starting. Without state files, every
+ * crash spares one node that has the mesh state (B).
+ *
+ * A run wipes disks only if its wall clocks are less than a lease period apart, and its clocks then
+ * do not jump (C).
  */
 
 import type { Peer } from '../../../src/peer/index.ts';

@@ -5,6 +5,10 @@
  * - `schedule-once`: no attempt starts twice, too early, or without being due.
  * - `schedule-done`: a run is retried until it succeeds, has no attempts left, or the next is due.
  * - `schedule-reported`: a warning reports each expected run that does not start, and each failure.
+ *
+ * Work that is paused, or whose signal has aborted, does not count as in progress. An attempt may
+ * start again after the `records` check has excused the loss of the job's record. A deploy is not a
+ * fault, so it does not excuse an attempt that is wrongly recorded as failed.
  */
 
 import type { ScheduledRun } from '../../../src/peer/api/schedule.ts';
