@@ -100,8 +100,8 @@ export interface Peer extends AsyncDisposable, EventEmitter {
    *
    * If `work` throws, its `signal` aborts before the lock is released, so that any tasks that it
    * has left running can stop. The reason is an `AbortError` whose `cause` is the thrown error. The
-   * call does not wait for those tasks. If `work` succeeds, the signal does not abort, but the lock is
-   * released, even if `work` returns a stream. To protect a stream, await its end inside `work`.
+   * call does not wait for those tasks. If `work` succeeds, the signal does not abort. The lock is
+   * released even if `work` returns a stream, so await the end of the stream inside `work`.
    *
    * A nested call has its own signal. To stop it together with the outer work, pass the outer
    * signal in its `signal` option, and combine both signals with `AbortSignal.any()`.
