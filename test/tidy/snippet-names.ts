@@ -10,7 +10,7 @@ declare const db: { query(sql: string, values: unknown[]): Promise<{ rowCount: n
 declare function listCustomers(): Promise<readonly string[]>;
 declare const peer: import('lockmesh').Peer;
 declare function refreshToken(signal: AbortSignal): Promise<string>;
-declare function reply(signal: AbortSignal): ReadableStream<Uint8Array>;
+declare function reply(signal: AbortSignal): Promise<ReadableStream<Uint8Array>>;
 declare function sendDigest(customer: string, signal: AbortSignal): Promise<void>;
 declare function work(options?: { signal?: AbortSignal; fence?: number }): Promise<void>;
 `;

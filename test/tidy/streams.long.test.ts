@@ -32,7 +32,7 @@ describe.each(Object.entries(handlers))('the snippet with %s', (mark, handle) =>
   async function serve(failure?: 'at the start' | 'after a chunk') {
     const peer = await createPeer({ logger: false });
     const events: string[] = [];
-    function reply(signal: AbortSignal) {
+    async function reply(signal: AbortSignal) {
       if (failure === 'at the start') throw new Error('no reply');
       events.push('start');
       let left = chunkCount;
