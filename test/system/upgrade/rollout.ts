@@ -123,9 +123,7 @@ class Rollout {
   async run(back: Start): Promise<void> {
     const mesh = this.#mesh;
     for (const name of mesh.names) await this.#work(name);
-    // The old peers drain, as the upgrade guide requires. One that closes during a run releases the
-    // occurrence's lock, and a different old peer repeats the run (rule 15.8).
-    await this.#measure('the upgrade', () => this.#replaceAll(today, lease));
+    await this.#measure('the upgrade', () => this.#replaceAll(today));
     await this.#keep();
     for (const stage of stages) {
       await this.#measure(stage.name, () => {
@@ -142,9 +140,13 @@ class Rollout {
     requireSingleFires(mesh);
   }
 
-  /** Gives each process another library, and the first options. */
-  async #replaceAll(start: Start, drainMs = 0): Promise<void> {
-    for (const name of this.#mesh.names) await this.#restart(name, start, drainMs);
+  /**
+   * Restarts each process with a different library and the first options. Old and new peers drain,
+   * as the upgrade guide requires. In a mixed mesh, a peer that closes during a run releases the
+   * occurrence's lock, and an old peer repeats the run (rule 15.8).
+   */
+  async #replaceAll(start: Start): Promise<void> {
+    for (const name of this.#mesh.names) await this.#restart(name, start, lease);
     await this.#requireInForce(first);
   }
 
