@@ -84,6 +84,8 @@ export class Kubelet {
   readonly programs: Map<string, string> = new Map();
   /** For how long the API has shown no pod that a Service would use. */
   unreadyMs = 0;
+  /** When a container last exited. */
+  lastExitAt = 0;
   readonly #site: Site;
   readonly #logbook: Logbook;
   readonly #plane: ControlPlane;
@@ -181,6 +183,7 @@ export class Kubelet {
     const life: Life = { child, startedAt, probes: new Map(), hasStarted: false, isReady: false };
     const { name } = pod.metadata;
     child.on('exit', (code, signal) => {
+      this.lastExitAt = now();
       const exitCode = signal ? 128 + constants.signals[signal] : Number(code);
       life.terminated = { exitCode, startedAt, finishedAt: new Date().toISOString() };
       if (code && !other) this.#logbook.fail(new Error(`Pod ${name} exited with ${code}`));

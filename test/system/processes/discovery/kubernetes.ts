@@ -13,7 +13,7 @@ import { now } from '../messages.ts';
 import { ControlPlane, search } from './control-plane.ts';
 import { first, times } from './fleet.ts';
 import { Kubelet } from './kubelet.ts';
-import { Logbook, seconds } from './logbook.ts';
+import { type Cost, Logbook, seconds } from './logbook.ts';
 import { Site } from './site.ts';
 
 interface Cluster {
@@ -35,6 +35,12 @@ type Step = (cluster: Cluster) => Promise<void>;
 /** The longest times without a grant. Kubernetes acts on a taint within 20 s. */
 const msMax = { founding: 15_000, crash: 22_000, noCost: 1_000, taint: 23_000 + 20_000 + 22_000 };
 const { lease } = times.defaults;
+/** A bootstrap takes the `discoveryDelay` of Kubernetes and one lease (rules 13.7 and 13.18). */
+const bootstrapMs = 2_000 + lease;
+/** The last voter may stay for this long after it was given its vote (rule 13.12). */
+const shutdownMs = 1_000;
+/** Allows for one round of polling and a busy machine, but not for a query's timeout of 5 s. */
+const marginMs = 2_000;
 /** The cache of the DNS may hide the first pods. */
 const cacheWarnings = ['no-list', 'not-listed', 'one-zone'];
 const scale = 'scale deployment/billing --replicas';
@@ -113,7 +119,7 @@ function hurry({ recipes }: Cluster): void {
 }
 
 async function updates(cluster: Cluster): Promise<void> {
-  const { logbook, plane } = cluster;
+  const { kubelet, logbook, plane } = cluster;
   const start = () => rollOut(cluster, 3, apply(cluster, 'kubernetes.yaml'));
   await logbook.runStep('a cold start of 3 pods', 'nothing', start, msMax.founding);
   const update = () => rollOut(cluster, 3, `${setImage}=billing:2`);
@@ -123,9 +129,33 @@ async function updates(cluster: Cluster): Promise<void> {
     return plane.request('PATCH', 'deployments/billing', { spec });
   };
   await setStrategy('Recreate');
-  const recreate = () => rollOut(cluster, 3, `${setImage}=billing:3`);
-  await logbook.runStep('a Recreate', 'a founding', recreate, msMax.founding);
+  const old = logbook.running();
+  await runBootstrap(cluster, 'a Recreate', 'a founding', `${setImage}=billing:3`);
+  // Kubernetes starts no pod until all old ones have exited, so a slow shutdown extends the outage.
+  const lastGrantAt = Math.max(...old.map(({ grants }) => grants.at(-1) ?? 0));
+  requireDuration('the shutdown of the old pods', kubelet.lastExitAt - lastGrantAt, shutdownMs);
   await setStrategy('RollingUpdate');
+}
+
+/**
+ * Rolls out three pods that must bootstrap a mesh. The control plane, the kubelet and Node take
+ * seconds to start the pods, depending on the machine's load. The bootstrap is therefore timed from
+ * the start of the last peer that takes part, and the whole outage may be up to a lease longer.
+ */
+async function runBootstrap(cluster: Cluster, name: string, cost: Cost, command: string) {
+  const { logbook } = cluster;
+  const from = now();
+  await logbook.runStep(name, cost, () => rollOut(cluster, 3, command), bootstrapMs + lease);
+  const pages = logbook.pages().filter(({ startedAt }) => startedAt > from);
+  const firstGrantAt = Math.min(...pages.map(({ grants }) => grants[0] ?? Infinity));
+  const starts = pages.map(({ startedAt }) => startedAt).filter((at) => at < firstGrantAt);
+  requireDuration(`the bootstrap in ${name}`, firstGrantAt - Math.max(...starts), bootstrapMs);
+}
+
+function requireDuration(name: string, ms: number, documentedMs: number): void {
+  const limitMs = documentedMs + marginMs;
+  console.log(`${seconds(ms)} for ${name}`);
+  assert(ms < limitMs, `"${name}" must finish within ${limitMs} ms`);
 }
 
 /** The steps of docs/deploy.md. */

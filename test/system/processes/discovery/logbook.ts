@@ -17,6 +17,8 @@ export interface Page {
   onlyVotes: boolean;
   /** When the process last saw that it held its home lock, and for how much longer. */
   home: { readonly at: number; readonly leftMs: number };
+  /** When `createPeer()` resolved. */
+  startedAt: number;
   /** When `peer.ready()` resolved. */
   readyAt: number;
   /** When its last call of the job `once` ended. */
@@ -263,6 +265,7 @@ export class Logbook {
           view: null,
           onlyVotes: false,
           home: { at: 0, leftMs: 0 },
+          startedAt: Infinity,
           readyAt: Infinity,
           calledAt: 0,
           grants: [],
@@ -303,6 +306,7 @@ export class Logbook {
       this.#fires.add(message);
       page.runs.push(entry);
     } else if (entry.type === 'home') page.home = entry;
+    else if (entry.type === 'started') page.startedAt = entry.at;
     else if (entry.type === 'ready') page.readyAt = entry.at;
     else if (entry.type === 'only votes') page.onlyVotes = true;
     else if (entry.type === 'called') page.calledAt = entry.at;

@@ -37,6 +37,8 @@ export type News =
   | Incident
   | { readonly type: 'operation'; readonly operation: HistoryOperation }
   | { readonly type: 'view'; readonly view: View }
+  /** `createPeer()` has resolved. */
+  | { readonly type: 'started' }
   /** `peer.ready()` has resolved. */
   | { readonly type: 'ready' }
   /** The process takes no locks. */
@@ -70,6 +72,7 @@ export class Probe {
     this.#peer = peer;
     this.#folder = folder;
     this.#file = openSync(join(folder, `${this.#pid}`), 'a');
+    this.#note({ type: 'started' });
     peer.on('warning', ({ type, message, job, due }) => {
       this.#note({ type: 'warning', code: type, message, job, due: due?.getTime() });
     });
