@@ -71,18 +71,28 @@ export async function requireRollouts(
 ): Promise<void> {
   const last = built.at(-1) ?? assert.fail('There is no release');
   for (let round = 0; round < (isFull ? 4 : 1); round++) {
+    // Checking a history blocks this process, which the other mesh's lock holders need for their
+    // writes. No mesh is checked until all have finished.
+    const waiting: (() => void)[] = [];
+    const awaitOthers = () =>
+      new Promise<void>((resolve) => {
+        waiting.push(resolve);
+        if (waiting.length === built.length) for (const resume of waiting) resume();
+      });
     const runs = built.map((release, at) => {
       const hasStateFiles = (round + at) % 2 === 0;
-      return requireRollout(
-        { release, hasStateFiles, hasMember: hasStateFiles === round >= 2 },
-        last,
-      );
+      const variant = { release, hasStateFiles, hasMember: hasStateFiles === round >= 2 };
+      return requireRollout(variant, last, awaitOthers);
     });
     await Promise.all(runs);
   }
 }
 
-export async function requireRollout(variant: Variant, back: BuiltRelease): Promise<void> {
+async function requireRollout(
+  variant: Variant,
+  back: BuiltRelease,
+  awaitOthers: () => Promise<void>,
+): Promise<void> {
   const { hasMember, hasStateFiles, release } = variant;
   const files = `${hasStateFiles ? 'with' : 'without'} state files`;
   const title = `from ${release.commit}, ${files}, ${hasMember ? 'with a' : 'without'} member`;
@@ -91,7 +101,10 @@ export async function requireRollout(variant: Variant, back: BuiltRelease): Prom
   const plan = { members, options: { lease }, hasStateFiles, isDirect: true, start };
   const lines = ['  stage              duration   longest time without a grant'];
   try {
-    const summary = await Mesh.run(plan, (mesh) => new Rollout(mesh, lines).run(startOf(back)));
+    const summary = await Mesh.run(plan, async (mesh) => {
+      await new Rollout(mesh, lines).run(startOf(back));
+      await awaitOthers();
+    });
     console.log(`ok: options change ${title} (${summary})`);
   } catch (cause) {
     throw new Error(`The rollout ${title} has failed`, { cause });
