@@ -5,6 +5,7 @@
  */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
@@ -73,18 +74,20 @@ export async function requireRollouts(
   for (let round = 0; round < (isFull ? 4 : 1); round++) {
     // Checking a history blocks this process, which the other mesh's lock holders need for their
     // writes. No mesh is checked until all have finished.
-    const waiting: (() => void)[] = [];
-    const awaitOthers = () =>
-      new Promise<void>((resolve) => {
-        waiting.push(resolve);
-        if (waiting.length === built.length) for (const resume of waiting) resume();
-      });
+    const finished = new AbortController();
+    const allFinished = once(finished.signal, 'abort');
+    let running = built.length;
+    const awaitOthers = async (): Promise<void> => {
+      if (--running === 0) finished.abort();
+      await allFinished;
+    };
     const runs = built.map((release, at) => {
       const hasStateFiles = (round + at) % 2 === 0;
       const variant = { release, hasStateFiles, hasMember: hasStateFiles === round >= 2 };
       return requireRollout(variant, last, awaitOthers);
     });
-    await Promise.all(runs);
+    // After a failure, the other meshes must still finish and stop their processes.
+    await Promise.all(runs).finally(() => finished.abort());
   }
 }
 
