@@ -24,7 +24,7 @@
  *     a heed 1                      asks to be notified when the lock becomes contended
  *     a holds 1                     prints how long claim 1 stays valid
  *     a read 1 x [advisory]                                      read record x under claim 1
- *     a write 1 x VALUE [keep=60000] [history]                   write it
+ *     a write 1 x VALUE [keep=60000] [history|advisory]          write it
  *     a peek 1 x                    checks whether the voters have a newer version of record x
  *     a observe x · a unobserve x   start or stop watching election x
  *     a look 1 [x]                  queries the voters' entries, for one name or for all
@@ -320,6 +320,7 @@ class Player {
       value,
       keepMs: Number(named.get('keep') ?? 60_000),
       isHistory: flag === 'history',
+      ...(flag === 'advisory' && ({ isAdvisory: true } as const)),
     };
     this.#mesh.step(member, { type: 'write', claim: claimId(Number(claim)), name, ...content });
   }

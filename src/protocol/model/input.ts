@@ -111,6 +111,11 @@ export interface WriteRecord extends RecordContent {
   readonly type: 'write';
   readonly claim: ClaimId;
   readonly name: string;
+  /**
+   * Whether the claim's lock is not the one that guards the record. The write is then `stale` if a
+   * holder of that lock has read or written the record (rule 14.14).
+   */
+  readonly isAdvisory?: true | undefined;
 }
 
 /** Passes the records of the previous node in this process to its replacement (rule 14.7). */

@@ -9,7 +9,7 @@
 
 import { Table } from '../collections/table.ts';
 import { grantedToken } from '../coordinator/round.ts';
-import { noStamp } from '../model/clock.ts';
+import { nextStamp, noStamp } from '../model/clock.ts';
 import type { Group } from '../model/groups.ts';
 import type { ClaimId, PeerId, Stamp } from '../model/ids.ts';
 import type { ReadRecord, WriteRecord } from '../model/input.ts';
@@ -54,6 +54,9 @@ export interface RequestSnapshot {
 interface Request extends Omit<RequestSnapshot, 'record'> {
   record: DatedRecord | null;
 }
+
+/** The smallest token that a voter stores. It makes no lock holder stale (rule 14.14). */
+export const advisoryToken: Stamp = nextStamp(noStamp);
 
 export interface RequestsSnapshot {
   readonly lastNumber: number;
@@ -103,7 +106,10 @@ export class Requests {
     this.#byClaim.set(claim, request);
     if (call.type === 'read') return this.#start(request);
     const { value, keepMs, isHistory } = call;
-    this.#write(request, { value, keepMs, isHistory, writtenAt: context.at.now });
+    const content = { value, keepMs, isHistory, writtenAt: context.at.now };
+    // All advisory writes share one token, so the lock's token orders them as their `serial`.
+    const version = call.isAdvisory ? { token: advisoryToken, serial: token } : undefined;
+    this.#write(request, content, version);
   }
 
   drop(claim: ClaimId): void {
@@ -156,17 +162,14 @@ export class Requests {
     for (const request of [...this.#byClaim.values()]) this.#start(request);
   }
 
-  #write(request: Request, content: Omit<DatedRecord, keyof RecordVersion>): void {
+  #write(
+    request: Request,
+    content: Omit<DatedRecord, keyof RecordVersion>,
+    { token, serial }: RecordVersion = { token: request.token, serial: this.lastNumber + 1 },
+  ): void {
     request.phase = 'write';
     const { value, keepMs, isHistory, writtenAt } = content;
-    request.record = {
-      token: request.token,
-      serial: this.lastNumber + 1,
-      value,
-      keepMs,
-      isHistory,
-      writtenAt,
-    };
+    request.record = { token, serial, value, keepMs, isHistory, writtenAt };
     this.#start(request);
   }
 

@@ -11,6 +11,7 @@ import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { ReadRecord, WriteRecord } from '../../protocol/model/input.ts';
 import { isRecordMessage, type Message } from '../../protocol/model/message.ts';
 import type { Recorded } from '../../protocol/model/output.ts';
+import { advisoryToken } from '../../protocol/records/requests.ts';
 import type { Claim, CoreView, LinkView } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
 import { isBefore, RecordLosses, type SafeRecord } from '../model/record-losses.ts';
@@ -78,7 +79,8 @@ export class Records extends Checker {
     if (call.type === 'read') return;
     const keepUs = 1_000 * call.keepMs * (1 - core.mesh.configuration.maxClockDrift);
     const keptUntilUs = this.model.world.kernel.nowUs + keepUs;
-    register.writes.push({ token: claim.grant.token, value: call.value, keptUntilUs });
+    const token = call.isAdvisory ? advisoryToken : claim.grant.token;
+    register.writes.push({ token, value: call.value, keptUntilUs });
   }
 
   #onRecorded(core: CoreView, { claim: id, outcome, record }: Recorded): void {

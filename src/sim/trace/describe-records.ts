@@ -20,8 +20,8 @@ const slotsMax = 4;
 export function describeRecordCall(call: RecordCall, show: Show): string {
   if (call.type === 'inherit') return `inherit ${describeSlots(call.slots, show)}`;
   if (call.type === 'peek') return `peek ${call.peek} ${call.name}`;
-  const request = `${call.type} claim=${call.claim} ${call.name}`;
-  if (call.type === 'write') return `${request} keep=${call.keepMs}`;
+  const keep = call.type === 'write' ? ` keep=${call.keepMs}` : '';
+  const request = `${call.type} claim=${call.claim} ${call.name}${keep}`;
   return call.isAdvisory ? `${request} advisory` : request;
 }
 

@@ -90,6 +90,7 @@ const adopted = {
 };
 
 const content = { value: text, keepMs: whole(), isHistory: flag };
+const isAdvisory = (value: unknown): true | undefined => value === true || undefined;
 const record = nullable(
   object<StoredRecord>({ ...content, token: stamp, serial: whole(), ageMs: whole() }),
 );
@@ -126,8 +127,8 @@ const input = union<Input, 'type'>('input', 'type', {
   observe: { name, floor: stamp },
   unobserve: { name },
   propose: { configuration },
-  read: { claim, name, isAdvisory: (value) => value === true || undefined },
-  write: { claim, name, ...content },
+  read: { claim, name, isAdvisory },
+  write: { claim, name, ...content, isAdvisory },
   peek: { peek: whole(), name },
   inherit: { slots: list(object<RecordSlot>({ name, promised: stamp, record })) },
   'link-up': linkUp,

@@ -61,6 +61,14 @@ test.each([
   },
 );
 
+test("a first run is expected even if only the job's lock can write its record", async () => {
+  const write = vi.spyOn(RecordAccess.prototype, 'writeAdvisory');
+  onTestFinished(() => write.mockRestore());
+  write.mockResolvedValue({ outcome: 'stale' });
+  await restartCases['a first run starts after a rolling update']();
+  expect(write).toHaveBeenCalled();
+});
+
 const socketIn = (parent: string) => join(parent, '0123456789.sock');
 
 function stampOf(parent: string) {

@@ -34,6 +34,7 @@ import { requireJobs } from './jobs.ts';
 import { requireKills } from './kills.ts';
 import { requireListing } from './listing.ts';
 import { requireMissedRuns, requireSharedNotes } from './missed-runs.ts';
+import { requireNewJobs } from './new-jobs.ts';
 import { requirePrograms, requireTypes } from './programs.ts';
 import { requireReports } from './reports.ts';
 import { requireRollouts } from './rollout.ts';
@@ -111,8 +112,10 @@ function addCases(release: Release): void {
     if (release.commit === '84790533' && process.platform === 'linux') {
       add('missed runs never start twice around a rollback', requireMissedRuns);
     }
-    if (supports(release, 'shutdownNotes'))
+    if (supports(release, 'shutdownNotes')) {
       add('late runs start once with the notes of either version', requireSharedNotes);
+      add('both versions schedule a new job at once', requireNewJobs);
+    }
     add('peers of either version count as listed', requireListing);
     add('doctor of either version runs beside a closed port', requireClosedPort);
     add('kills of either version in single-host mode', requireKills);

@@ -184,6 +184,15 @@ export class RecordAccess {
     return this.#request(lock, writeOf(lock, name, content), { when: whenGone });
   }
 
+  /**
+   * Writes like `writeThroughClose`, without disturbing the holder of the record's own lock. The
+   * outcome is `stale` if such a holder has used the record (rule 14.14).
+   */
+  writeAdvisory(lock: HeldLock, name: string, content: RecordContent): Promise<Recorded> {
+    const call = { ...writeOf(lock, name, content), isAdvisory: true } as const;
+    return this.#request(lock, call, { when: whenGone });
+  }
+
   /** Writes a record without waiting for a response. */
   send(lock: HeldLock, name: string, content: RecordContent): void {
     this.#context.core.driver.tell(writeOf(lock, name, content));
@@ -191,10 +200,12 @@ export class RecordAccess {
 
   onRecorded(result: Recorded): void {
     const pending = this.#waiting.get(result.claim);
+    if (pending === undefined) return;
     // `stale` means that a voter saw a greater token, from a later holder or a different mesh.
-    if (result.outcome === 'stale') pending?.reject(lostError(pending.lock, 'lease'));
-    else if (result.outcome === 'full') pending?.reject(fullError(pending.lock));
-    else if (pending !== undefined) this.#resolve(pending, result);
+    const isLost = result.outcome === 'stale' && !pending.call.isAdvisory;
+    if (isLost) pending.reject(lostError(pending.lock, 'lease'));
+    else if (result.outcome === 'full') pending.reject(fullError(pending.lock));
+    else this.#resolve(pending, result);
   }
 
   /**

@@ -2,7 +2,6 @@
 
 import type { StoredRecord } from '../../../protocol/model/record.ts';
 import { OverloadedError } from '../../api/errors.ts';
-import type { HeldLock } from '../../locks/held-lock.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { keptMs } from '../records/record-access.ts';
 import { listedName, recordName } from '../records/record-names.ts';
@@ -83,7 +82,7 @@ export class MissedRuns {
   /** Accounts for the latest due time in a step that starts no attempt. */
   async review(stepContext: StepContext, last: LastRun | null, span: Span): Promise<Review> {
     const { history, runtime } = this.#context;
-    const { calledAt, isStartupCheck, lock } = stepContext;
+    const { calledAt, isStartupCheck } = stepContext;
     const { due, next } = span;
     const hasAttempt = last?.next !== undefined;
     const isMissed = this.#firstUnaccounted(last) <= due && last?.priorFire !== due;
@@ -95,15 +94,15 @@ export class MissedRuns {
     }
     if (history.note?.isPending && (isMissed || !hasAttempt)) againMs = noteAgainMs;
     if (againMs > 0) {
-      if (!hasAttempt) await this.#expectFirst(lock, { next });
-      return { run: last, againMs };
+      const isRecorded = hasAttempt || (await this.#expectFirst(stepContext, { next }));
+      return { run: last, againMs: isRecorded ? againMs : 0 };
     }
     // An older instance may be waiting for the job's lock, to start the run.
     if (isMissed && isStartupCheck) return { run: last, againMs: 0 };
     this.#report(last, due);
     if (hasAttempt) return { run: { ...last, missed: due }, againMs: Infinity };
-    await this.#expectFirst(lock, { next, missed: due });
-    return { run: last, againMs: Infinity };
+    const isRecorded = await this.#expectFirst(stepContext, { next, missed: due });
+    return { run: last, againMs: isRecorded ? Infinity : 0 };
   }
 
   /** Returns whether a job without any history was due around a cold start. */
@@ -142,18 +141,31 @@ export class MissedRuns {
     return mergeExpectations(this.#first, noted);
   }
 
-  /** Records the first due time, so that this instance's successor can tell that it was missed. */
-  async #expectFirst(lock: HeldLock, own: Expectation & Pick<Span, 'next'>): Promise<void> {
+  /**
+   * Records the first due time, so that this instance's successor can tell that it was missed.
+   *
+   * @returns `false` if the startup check cannot, because the write needs the job's lock
+   */
+  async #expectFirst(
+    { isStartupCheck, lock }: StepContext,
+    own: Expectation & Pick<Span, 'next'>,
+  ): Promise<boolean> {
     const { options, records, runtime } = this.#context;
     const first = mergeExpectations(this.#first, own);
-    if (first.next === this.#first?.next && first.missed === this.#first?.missed) return;
+    if (first.next === this.#first?.next && first.missed === this.#first?.missed) return true;
     // As history, the record takes no space from the runs of other jobs.
     const neededMs = own.next - runtime.wall() + dayMs;
     const keepMs = neededMs > historyMs ? keptMs(neededMs) : 0;
     const content = { value: JSON.stringify(first), keepMs, isHistory: true };
     const name = recordName('next', this.#job.name);
-    if (!options.isAlone) await records.writeThroughClose(lock, name, content).catch(ignoreIfFull);
+    if (!options.isAlone) {
+      const write = isStartupCheck
+        ? records.writeAdvisory(lock, name, content)
+        : records.writeThroughClose(lock, name, content);
+      if ((await write.catch(ignoreIfFull))?.outcome === 'stale') return false;
+    }
     this.#first = first;
+    return true;
   }
 }
 
