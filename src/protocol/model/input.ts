@@ -100,8 +100,8 @@ export interface ReadRecord {
   readonly claim: ClaimId;
   readonly name: string;
   /**
-   * Whether the claim's lock is not the one that guards the record. The read then has no effect on
-   * the voters, and may return a write that is still in progress (rule 14.14).
+   * Whether the claim's lock is not the one that guards the record. The read then makes no holder
+   * stale, and may return a write that is still in progress (rule 14.14).
    */
   readonly isAdvisory?: true | undefined;
 }
@@ -113,7 +113,7 @@ export interface WriteRecord extends RecordContent {
   readonly name: string;
   /**
    * Whether the claim's lock is not the one that guards the record. The write is then `stale` if a
-   * holder of that lock has read or written the record (rule 14.14).
+   * holder of that lock has read or written the record. Each claim may write once (rule 14.14).
    */
   readonly isAdvisory?: true | undefined;
 }

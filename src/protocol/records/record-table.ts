@@ -207,6 +207,15 @@ export class RecordTable {
   }
 
   /**
+   * Stores a newer record that may not have reached a quorum, if there is room. Like a COPY, it has
+   * bypassed this peer's promise (rule 14.14).
+   */
+  keepUnconfirmed(name: string, record: StoredRecord): void {
+    const isNewer = compareVersions(record, this.#find(name)?.record ?? null) > 0;
+    if (isNewer && this.hasRoom(name, record)) this.copy({ name, promised: noStamp, record });
+  }
+
+  /**
    * Compares the local copy with `record` without storing `record`. If the local copy is older,
    * clears its `isSure` flag. If both are the same write, keeps the more accurate write time
    * (rule 14.12).

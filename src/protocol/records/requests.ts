@@ -250,7 +250,8 @@ export class Requests {
     this.drop(claim);
     const record =
       outcome === 'ok' && request.record ? toStoredRecord(request.record, context.at.now) : null;
-    if (record !== null && !request.isAdvisory) table.learn(name, record);
+    if (record !== null && request.isAdvisory) table.keepUnconfirmed(name, record);
+    else if (record !== null) table.learn(name, record);
     const hasOldPeer = request.hasOldPeer || version2Peers.mayHoldLocks;
     context.emit({ type: 'recorded', claim, outcome, record, hasOldPeer });
   }

@@ -231,6 +231,18 @@ async function outdatedVoter(service: DailyService): Promise<void> {
 }
 
 const lostRecords: Cases = {
+  'a run is not repeated if all voters crash after a rolling update': starts(
+    async (service) => {
+      await service.until(20);
+      await service.sim.deployment.roll({ drain: 5_000 });
+      await service.until(service.now + 30);
+      const { voters } = service.sim.deployment;
+      for (const voter of voters) voter.crash();
+      await service.until(service.now + 5);
+      for (const voter of voters) await voter.restart();
+    },
+    { ...pods, nodes: 5, options: { catchUp: 3_600_000 } },
+  ),
   'a run is not repeated if one of its two fixed voters returns': isNotRepeated(
     inOrder(outdatedVoter, (it) => it.start(10, 'a')),
     fixed,
