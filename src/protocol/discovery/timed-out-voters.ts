@@ -30,10 +30,15 @@ export class TimedOutVoters {
     for (const address of stopped) this.#byAddress.delete(address);
   }
 
-  /** Returns the result that counts for the address. A response ends the doubt. */
-  interpret(address: string, result: Result): Result {
+  /**
+   * Returns the result that counts for the address. A response ends the doubt.
+   *
+   * @param restarted the addresses whose containers are starting again, so their voters have exited
+   */
+  interpret(address: string, result: Result, restarted: readonly string[]): Result {
     if (result.kind === 'answers') this.#byAddress.delete(address);
     if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;
+    if (restarted.includes(address)) return result;
     const detail = "the voter's link timed out, and its address now refuses connections";
     return { kind: 'silent', detail, cause: refusedAfterTimeout };
   }
