@@ -30,21 +30,25 @@ export class MemberDials {
       if (own.now - heardAt > freshMs && !own.linkedIds.has(id)) this.#members.delete(id);
     }
     // Wait for a second response, because a member usually links by itself before then.
-    const isRepeated = this.#members.has(report.id);
+    const known = this.#members.get(report.id);
     // If a candidate has linked by itself, the fault may be on the reporting host. That host must
     // not become ready or get a vote, and the candidate can take over the vote instead.
     const isReached = own.linkedNotes.some((note) => this.#isUndialedCandidate(note));
-    const isDialed = isRepeated && !isReached && !this.#isOnlyNewcomer(report);
+    const isDialed = known !== undefined && !isReached && !this.#isOnlyNewcomer(report, known);
     this.#members.set(report.id, { address: report.address, heardAt: own.now, isDialed });
     return isDialed;
   }
 
   /**
-   * Returns whether the member has never had a quorum, and no other instance has failed to link. It
-   * may be a release that cannot open connections, and must not replace the only healthy instance.
+   * Returns whether the member has never had a quorum, and no other instance has failed to link
+   * since its last response. It may belong to a release that cannot open connections, which must not
+   * replace the healthy instances.
    */
-  #isOnlyNewcomer({ address, lastQuorum }: Report): boolean {
-    return !lastQuorum && [...this.#members.values()].every((it) => it.address === address);
+  #isOnlyNewcomer({ address, lastQuorum }: Report, { heardAt, isDialed }: Member): boolean {
+    if (lastQuorum || isDialed) return false;
+    return [...this.#members.values()].every(
+      (it) => it.address === address || it.heardAt < heardAt,
+    );
   }
 
   #showsUnlinkedMember({ hasQuorum, id, isLeaving, mesh }: Report, own: OwnState): boolean {
