@@ -7,7 +7,14 @@
 import { type AsyncResource, createHook } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import { isInPlace, type Patch, unpatch } from '../node-apis/patch.ts';
-import { currentRun, isLate, type Run, runIn, type Simulation } from '../world/run-context.ts';
+import {
+  currentApplication,
+  currentRun,
+  isLate,
+  type Run,
+  runIn,
+  type Simulation,
+} from '../world/run-context.ts';
 import { detectEscapes } from './escapes.ts';
 
 /** The patches of the last installation. Empty while the guards are installed. */
@@ -36,12 +43,13 @@ const hook = createHook({
 });
 
 /**
- * node:test calls a hook such as `t.after` in the context that registered it. After the run, that
- * hook belongs to the test, and must not wait for the stopped clock.
+ * node:test calls a hook such as `t.after` in the context that registered it. After the run, the
+ * scenario's hook belongs to the test, and must not wait for the stopped clock. A node's hook stays
+ * guarded, because a service's shutdown code may call `process.exit()`.
  */
 function leaveToRunner(test: AsyncResource): void {
   const simulation = currentRun()?.simulation;
-  if (simulation === undefined) return;
+  if (simulation === undefined || currentApplication() !== undefined) return;
   const inScope = test.runInAsyncScope.bind(test);
   test.runInAsyncScope = (call, self, ...args) => {
     if (!simulation.hasEnded) return inScope(call, self, ...args);

@@ -251,19 +251,26 @@ test("late code neither uses nor disturbs a later test's fake timers", async () 
   expect(output).toEqual(['passed', 'object', 'true true', 'true true']);
 });
 
-test.each([
-  ['the scenario', 'register()'],
-  ['a node', "sim.node('a').run(register)"],
-])('a node:test hook that %s registers runs in real time', async (_, registration) => {
+test('a node:test hook that the scenario registers runs in real time', async () => {
   const output = await outputOf(`
     const { test } = await import('node:test');
     const { stat } = await import('node:fs/promises');
     test('first', async (t) => {
       const cleanUp = () => sleep(1).then(() => stat('.')).then(() => log('cleaned'));
-      const register = () => t.after(cleanUp);
-      await runSim({}, async (sim) => ${registration});
+      await runSim({}, async () => t.after(cleanUp));
     });
     test('second', () => log('next'));
     setTimeout(() => process.exit(1), 20_000).unref();`);
   expect(output.filter((line) => /^(cleaned|next)$/.test(line))).toEqual(['cleaned', 'next']);
+});
+
+test('a node:test hook that a node registers cannot exit the test process', async () => {
+  const output = await outputOf(`
+    const { test } = await import('node:test');
+    function shutDown() {
+      try { process.exit(0); } catch ({ message }) { log(message); }
+    }
+    test('first', (t) => simulate(() => t.after(shutDown)));
+    test('second', () => log('next'));`);
+  expect(output).toEqual(expect.arrayContaining(['The simulated process has exited', 'next']));
 });
