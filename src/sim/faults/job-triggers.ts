@@ -25,6 +25,8 @@ interface Occurrence {
   readonly kinds: string[];
   /** The steps that have hit this occurrence. */
   readonly used: Set<JobStep>;
+  /** The write whose connection was reset. */
+  reset?: Write;
 }
 
 interface Attempt extends WatchedAttempt {
@@ -109,13 +111,14 @@ export class JobTriggers {
     const write = request && this.#writes.get(request);
     if (write === undefined) return;
     const { attempt, kind } = write;
-    for (const step of this.#stepsFor(attempt)) {
-      const { aim, counts, nth } = step.when;
-      if (aim !== 'job write' || step.when.point !== point || write[counts] !== nth) continue;
-      if (step.act.do === 'pause') this.#pauseUntilOvertaken(step, write);
-      else this.#hit(step, attempt, kind);
-      return;
-    }
+    // A reset goes before the crash at the same write, and is the last of the steps.
+    const step = this.#stepsFor(attempt).findLast((it) => {
+      return it.when.aim === 'job write' && it.when.point === point && isAimedAt(it, write);
+    });
+    if (step === undefined) return;
+    if (step.act.do === 'storm') attempt.occurrence.reset = write;
+    if (step.act.do === 'pause') this.#pauseUntilOvertaken(step, write);
+    else this.#hit(step, attempt, kind);
   }
 
   /** Crashes the process before it records the success, if a step has found no write to hit. */
@@ -170,6 +173,16 @@ export class JobTriggers {
     const hit = { aim: 'job hit', job, attempt: attempt.attempt, write } as const;
     return this.#steps.get(step)?.(host, hit) ?? null;
   }
+}
+
+/**
+ * The reset and the crash share one attempt, because the pauses need the other two. After a reset,
+ * the crash therefore waits until that attempt repeats the write, which an unsafe retry also does.
+ */
+function isAimedAt({ act, when }: JobStep, write: Write): boolean {
+  const { reset } = write.attempt.occurrence;
+  if (act.do !== 'crash' || reset === undefined) return write[when.counts] === when.nth;
+  return write.attempt === reset.attempt && write.kind === reset.kind;
 }
 
 function isLive({ process, signal }: Attempt): boolean {

@@ -46,11 +46,12 @@ export const requestResets: Strategy = (sampler) => {
   ];
 };
 
-/** The positions of a job's writes at which a seed aims its first pause and its reset. */
+/** The positions of a job's writes at which a seed aims its first pause and its interruption. */
 interface JobTarget {
   readonly counts: keyof WritePosition;
   readonly pause: number;
-  readonly reset: number;
+  /** The write after which the attempt gets a reset or a crash. */
+  readonly interrupt: number;
 }
 
 /**
@@ -58,20 +59,23 @@ interface JobTarget {
  * in a loop, so the first positions come up more often.
  */
 const jobTargets: readonly JobTarget[] = [
-  { counts: 'kinds', pause: 0, reset: 1 },
-  { counts: 'kinds', pause: 4, reset: 5 },
-  { counts: 'writes', pause: 1, reset: 2 },
-  { counts: 'kinds', pause: 2, reset: 3 },
-  { counts: 'kinds', pause: 8, reset: 4 },
-  { counts: 'writes', pause: 0, reset: 0 },
-  { counts: 'kinds', pause: 1, reset: 2 },
-  { counts: 'kinds', pause: 6, reset: 0 },
-  { counts: 'writes', pause: 2, reset: 2 },
+  { counts: 'kinds', pause: 0, interrupt: 1 },
+  { counts: 'kinds', pause: 4, interrupt: 5 },
+  { counts: 'writes', pause: 1, interrupt: 2 },
+  { counts: 'kinds', pause: 2, interrupt: 3 },
+  { counts: 'kinds', pause: 8, interrupt: 4 },
+  { counts: 'writes', pause: 0, interrupt: 0 },
+  { counts: 'kinds', pause: 1, interrupt: 2 },
+  { counts: 'kinds', pause: 6, interrupt: 0 },
+  { counts: 'writes', pause: 2, interrupt: 2 },
 ];
 
-/** Pauses two attempts of a job at consecutive writes, or crashes it if it has fewer writes. */
+/**
+ * Pauses two attempts of a job at consecutive writes, or crashes it at its end if it has fewer
+ * writes. Also crashes one attempt just after a write.
+ */
 export function aroundJobWrites(seed: number): JobStep[] {
-  const { counts, pause: nth } = jobTargetOf(seed);
+  const { counts, interrupt, pause: nth } = jobTargetOf(seed);
   const when = { aim: 'job write', point: 'request made', host: null, counts } as const;
   const pause: Fault = { do: 'pause', host: 0, forMs: 0 };
   const crash: Fault = {
@@ -85,12 +89,13 @@ export function aroundJobWrites(seed: number): JobStep[] {
     { when: { ...when, nth }, act: pause },
     { when: { ...when, nth: nth + 1 }, act: pause },
     { when: { ...when, aim: 'job end', nth: nth + 1 }, act: crash },
+    { when: { ...when, point: 'request sent', nth: interrupt }, act: crash },
   ];
 }
 
 /** Resets the connection of a job's write, after the write has left. */
 export function jobWriteReset(seed: number): JobStep {
-  const { counts, reset: nth } = jobTargetOf(seed);
+  const { counts, interrupt: nth } = jobTargetOf(seed);
   return {
     when: { aim: 'job write', point: 'request sent', host: null, counts, nth },
     act: { do: 'storm', host: 0, isRequest: true },
@@ -100,7 +105,7 @@ export function jobWriteReset(seed: number): JobStep {
 function jobTargetOf(seed: number): JobTarget {
   // Every tenth seed moves on to later kinds of writes.
   const round = Math.floor(seed / 10) % 10;
-  return jobTargets[seed % 10] ?? { counts: 'kinds', pause: 10 + 2 * round, reset: 6 + round };
+  return jobTargets[seed % 10] ?? { counts: 'kinds', pause: 10 + 2 * round, interrupt: 6 + round };
 }
 
 function perLease({ healAtMs, mesh }: FaultSampler, rate: number): number {

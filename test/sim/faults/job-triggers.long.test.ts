@@ -81,6 +81,28 @@ test.each(Object.keys(jobs).flatMap((bug) => [false, true].map((isBusy) => [bug,
   },
 );
 
+test.each([false, true])('a crash between two writes is found (resets: %s)', async (resets) => {
+  const marked = new Set();
+  const scenario = scenarioOf(async (request, rows) => {
+    const write = (act, label) => request(act, label).catch(() => write(act, label));
+    for (const account of accounts) {
+      if (marked.has(account)) continue;
+      await write(() => marked.add(account), 'update accounts');
+      await write(() => rows.includes(account) || rows.push(account), 'POST /invoices');
+    }
+  });
+  const aimed = swarm({ for: 1, requests: true, resets });
+  const failure = await errorOf(
+    runSim({ ...options, faults: aimed, seeds: tenSeeds }, (sim) => {
+      marked.clear();
+      return scenario(sim);
+    }),
+  );
+  expect(failure.faults).toEqual([
+    expect.stringMatching(/attempt 1, request sent \(update accounts\): . crashes/),
+  ]);
+});
+
 test('a correct job finishes in each seed, and each run is deterministic', async () => {
   const report = await runSim({ ...options, seeds: tenSeeds, twice: true }, scenarioOf(correctJob));
   expect(report.seeds).toBe(10);
