@@ -11,6 +11,7 @@ import type { PointEvent } from '../world/point.ts';
 import type { Process } from '../world/process.ts';
 import { currentRun, runIn } from '../world/run-context.ts';
 import type { OutsideRequest } from '../world/tcp.ts';
+import type { Fault } from './fault.ts';
 import type { Inject, JobStep, WritePosition } from './request-step.ts';
 
 /** A fourth failure would delay the job by a minute. */
@@ -47,6 +48,8 @@ export class JobTriggers {
   readonly #steps = new Map<JobStep, Inject>();
   readonly #firstOccurrences = new Map<string, Occurrence>();
   readonly #running = new Map<WatchedAttempt, Attempt>();
+  /** The requests that attempts have made, including reads. */
+  readonly #requests = new WeakSet<OutsideRequest>();
   readonly #writes = new WeakMap<OutsideRequest, Write>();
   #pause: { readonly of: Attempt; end(): void } | null = null;
 
@@ -63,8 +66,17 @@ export class JobTriggers {
     this.#steps.set(step, inject);
   }
 
-  isRunningOn(host: Host): boolean {
-    return [...this.#running.values()].some((attempt) => attempt.host === host && isLive(attempt));
+  /**
+   * Whether an ordinary fault must spare this request, so as not to fail an attempt. Even the reset
+   * of a different request can do so, through a shared queue or connection.
+   */
+  spares({ host, request }: PointEvent, fault: Fault): boolean {
+    const hitsJob = 'forMs' in fault || (request !== undefined && this.#requests.has(request));
+    return this.#attemptsOn(host).some((attempt) => hitsJob || !mayFail(attempt));
+  }
+
+  #attemptsOn(host: Host): Attempt[] {
+    return [...this.#running.values()].filter((it) => it.host === host && isLive(it));
   }
 
   /** Runs an attempt's work, so that its requests can be told from the process's other requests. */
@@ -107,8 +119,10 @@ export class JobTriggers {
     return true;
   }
 
-  onRequest({ point, request }: PointEvent): void {
-    const write = request && this.#writes.get(request);
+  onRequest(event: PointEvent, request: OutsideRequest): void {
+    const { point } = event;
+    if (point === 'request made' && event.attempt !== undefined) this.#requests.add(request);
+    const write = this.#writes.get(request);
     if (write === undefined) return;
     const { attempt, kind } = write;
     // A reset goes before the crash at the same write, and is the last of the steps.
@@ -136,11 +150,10 @@ export class JobTriggers {
     await new Promise<void>((resolve) => process.sleep(1, resolve));
   }
 
-  /** Returns the steps that may still hit this attempt. They leave a retry for the other faults. */
+  /** Returns the steps that may still hit this attempt. */
   #stepsFor(attempt: Attempt): JobStep[] {
-    const { occurrence, retries } = attempt;
-    const attemptsMax = Math.min(faultedAttemptsMax, Math.max(1, retries - 1));
-    if (attempt.attempt > attemptsMax || !isLive(attempt)) return [];
+    const { occurrence } = attempt;
+    if (!mayFail(attempt) || !isLive(attempt)) return [];
     if (this.#pause !== null && this.#pause.of.occurrence !== occurrence) return [];
     if (this.#pause?.of === attempt) return [];
     return [...this.#steps.keys()].filter((step) => !occurrence.used.has(step));
@@ -183,6 +196,11 @@ function isAimedAt({ act, when }: JobStep, write: Write): boolean {
   const { reset } = write.attempt.occurrence;
   if (act.do !== 'crash' || reset === undefined) return write[when.counts] === when.nth;
   return write.attempt === reset.attempt && write.kind === reset.kind;
+}
+
+/** Whether an aimed fault may fail this attempt. That leaves a retry for the other faults. */
+function mayFail({ attempt, retries }: Attempt): boolean {
+  return attempt <= Math.min(faultedAttemptsMax, Math.max(1, retries - 1));
 }
 
 function isLive({ process, signal }: Attempt): boolean {

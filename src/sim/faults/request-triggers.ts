@@ -49,7 +49,7 @@ export class RequestTriggers {
       // One turn can make several requests, and a reset must hit the one that has triggered it.
       setup.network.lastRequests.set(host.name, request);
       if (point === 'request made') this.#onMade(event, request);
-      jobs.onRequest(event);
+      jobs.onRequest(event, request);
       return false;
     });
   }
@@ -77,7 +77,7 @@ export class RequestTriggers {
     const { when, act } = step;
     const isTarget = this.#matcherOf(step);
     points.listen((event) => {
-      if (event.point !== when.point || this.#spares(event.host, act)) return false;
+      if (event.point !== when.point || this.#spares(event, act)) return false;
       if (!isTarget(event)) return false;
       const forMs = 'forMs' in act ? act.forMs : 0;
       this.#calmUntilUs.set(event.host, kernel.nowUs + (forMs + calmMs) * 1_000);
@@ -113,10 +113,11 @@ export class RequestTriggers {
     return request && this.#kinds.get(request);
   }
 
-  #spares(host: Host, fault: Fault): boolean {
+  #spares(event: PointEvent, fault: Fault): boolean {
+    const { host } = event;
     const { nowUs } = this.#setup.kernel;
     const isImpaired = nowUs < this.#impairedUntilUs || this.#jobs.pausedHost !== undefined;
-    if (('forMs' in fault && isImpaired) || this.#jobs.isRunningOn(host)) return true;
+    if (('forMs' in fault && isImpaired) || this.#jobs.spares(event, fault)) return true;
     return nowUs < (this.#calmUntilUs.get(host) ?? 0) || this.#isStarting(host);
   }
 

@@ -1,6 +1,7 @@
 /** A swarm finds the bugs of a job that runs once, in an idle service and in a busy one. */
 
 import assert from 'node:assert/strict';
+import { AsyncResource } from 'node:async_hooks';
 import nodeConsole from 'node:console';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { runSim, swarm } from '../../../src/sim/index.ts';
@@ -144,4 +145,34 @@ test("a frequent job's later occurrences get the ordinary faults", async () => {
     await sim.sleep(20_000);
   });
   expect(hit.size).toBeGreaterThan(5);
+});
+
+test("a route's requests are reset while a job runs on its node", async () => {
+  const resets = swarm({ for: 10_000, kinds: [], resets: true });
+  const hit = new Set();
+  await runSim({ ...options, nodes: 1, faults: resets }, async (sim) => {
+    void sim.node('a').run(async ({ peer, request, sleep }) => {
+      async function repeat(label) {
+        for (; ; await sleep(50)) await request(() => {}, label).catch(() => hit.add(label));
+      }
+      peer.schedule('nightly', '0 3 * * *', () => repeat('select 1'), { retries: 3 });
+      await sleep(6_000);
+      await repeat('insert into payments');
+    });
+    await sim.sleep(20_000);
+  });
+  expect([...hit]).toEqual(['insert into payments']);
+});
+
+test('a job that writes through a shared queue keeps a retry', async () => {
+  const resets = swarm({ for: 1, kinds: [], resets: true });
+  await runSim({ ...options, nodes: 1, faults: resets }, async (sim) => {
+    let isDone = false;
+    await sim.node('a').run(({ peer, request }) => {
+      const enqueue = AsyncResource.bind(() => request(() => {}, 'insert into invoices'));
+      const work = () => enqueue().then(() => (isDone = true));
+      peer.schedule('nightly', '0 3 * * *', work, { retries: 2 });
+    });
+    await sim.until(() => isDone, { timeout: 30_000 });
+  });
 });
