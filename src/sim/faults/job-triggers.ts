@@ -26,6 +26,8 @@ interface Occurrence {
   readonly kinds: string[];
   /** The steps that have hit this occurrence. */
   readonly used: Set<JobStep>;
+  /** Whether a process has made a request during an attempt. A queue may make it for the job. */
+  hasRequest: boolean;
   /** The write whose connection was reset. */
   reset?: Write;
 }
@@ -84,7 +86,12 @@ export class JobTriggers {
     const run = currentRun();
     const { due, job, retries } = watched;
     if (run === undefined || retries === 0) return work();
-    const occurrence = this.#firstOccurrences.get(job) ?? { due, kinds: [], used: new Set() };
+    const occurrence = this.#firstOccurrences.get(job) ?? {
+      due,
+      kinds: [],
+      used: new Set(),
+      hasRequest: false,
+    };
     this.#firstOccurrences.set(job, occurrence);
     if (occurrence.due !== due) return work();
     const startedAtUs = this.#kernel.nowUs;
@@ -120,7 +127,8 @@ export class JobTriggers {
   }
 
   onRequest(event: PointEvent, request: OutsideRequest): void {
-    const { point } = event;
+    const { host, point } = event;
+    for (const { occurrence } of this.#attemptsOn(host)) occurrence.hasRequest = true;
     if (point === 'request made' && event.attempt !== undefined) this.#requests.add(request);
     const write = this.#writes.get(request);
     if (write === undefined) return;
@@ -143,7 +151,7 @@ export class JobTriggers {
     const step = this.#stepsFor(attempt).find(({ when }) => {
       return when.aim === 'job end' && total[when.counts] <= when.nth;
     });
-    if (step === undefined) return;
+    if (step === undefined || !occurrence.hasRequest) return;
     // A fault begins between two turns, and never inside the process's own code.
     const task = { kind: 'fault', actor: null, detail: step.act.do } as const;
     this.#kernel.after(0, { ...task, run: () => process.isAlive && this.#hit(step, attempt) });

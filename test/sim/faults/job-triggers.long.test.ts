@@ -128,8 +128,15 @@ test('a late write is found despite a long retryDelay, and is shrunk and replaye
   await expect(replay).rejects.toMatchObject({ at: failure.at, faults: failure.faults });
 });
 
-test('a job without requests crashes before its success is recorded', async () => {
+test('a job without requests gets no faults', async () => {
+  const only = swarm({ for: 1, kinds: ['crash'], requests: true });
   const scenario = scenarioOf(async (_request, rows) => rows.push(...accounts));
+  expect((await runSim({ ...options, faults: only, seeds: [510] }, scenario)).seeds).toBe(1);
+});
+
+test('a job whose write looks like a read crashes before its success is recorded', async () => {
+  const bill = (request, rows) => request(() => rows.push(...accounts), 'select bill()');
+  const scenario = scenarioOf(bill);
   const failure = await errorOf(runSim({ ...options, seeds: [510] }, scenario));
   expect(failure.faults).toEqual([expect.stringMatching(/attempt 1, work finished: . crashes/)]);
 });
