@@ -52,6 +52,8 @@ interface JobTarget {
   readonly pause: number;
   /** The write after which the attempt gets a reset or a crash. */
   readonly interrupt: number;
+  /** A different position for the crash, if there is no reset whose attempt it must share. */
+  readonly crash?: number;
 }
 
 /**
@@ -61,7 +63,7 @@ interface JobTarget {
 const jobTargets: readonly JobTarget[] = [
   { counts: 'kinds', pause: 0, interrupt: 1 },
   { counts: 'kinds', pause: 4, interrupt: 5 },
-  { counts: 'writes', pause: 1, interrupt: 2 },
+  { counts: 'writes', pause: 1, interrupt: 2, crash: 0 },
   { counts: 'kinds', pause: 2, interrupt: 3 },
   { counts: 'kinds', pause: 8, interrupt: 4 },
   { counts: 'writes', pause: 0, interrupt: 0 },
@@ -74,8 +76,10 @@ const jobTargets: readonly JobTarget[] = [
  * Pauses two attempts of a job at consecutive writes, or crashes it at its end if it has fewer
  * writes. Also crashes one attempt just after a write.
  */
-export function aroundJobWrites(seed: number): JobStep[] {
-  const { counts, interrupt, pause: nth } = jobTargetOf(seed);
+export function aroundJobWrites(seed: number, hasReset: boolean): JobStep[] {
+  const target = jobTargetOf(seed);
+  const { counts, interrupt, pause: nth } = target;
+  const crashAfter = hasReset ? interrupt : (target.crash ?? interrupt);
   const when = { aim: 'job write', point: 'request made', host: null, counts } as const;
   const pause: Fault = { do: 'pause', host: 0, forMs: 0 };
   const crash: Fault = {
@@ -89,7 +93,7 @@ export function aroundJobWrites(seed: number): JobStep[] {
     { when: { ...when, nth }, act: pause },
     { when: { ...when, nth: nth + 1 }, act: pause },
     { when: { ...when, aim: 'job end', nth: nth + 1 }, act: crash },
-    { when: { ...when, point: 'request sent', nth: interrupt }, act: crash },
+    { when: { ...when, point: 'request sent', nth: crashAfter }, act: crash },
   ];
 }
 
@@ -105,7 +109,14 @@ export function jobWriteReset(seed: number): JobStep {
 function jobTargetOf(seed: number): JobTarget {
   // Every tenth seed moves on to later kinds of writes.
   const round = Math.floor(seed / 10) % 10;
-  return jobTargets[seed % 10] ?? { counts: 'kinds', pause: 10 + 2 * round, interrupt: 6 + round };
+  return (
+    jobTargets[seed % 10] ?? {
+      counts: 'kinds',
+      pause: 10 + 2 * round,
+      interrupt: 6 + round,
+      crash: 0,
+    }
+  );
 }
 
 function perLease({ healAtMs, mesh }: FaultSampler, rate: number): number {

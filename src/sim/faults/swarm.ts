@@ -58,10 +58,10 @@ export interface SwarmOptions {
    * `insert into payments` or `POST /charges`, and spare a process for 500 ms after it calls
    * `load`. They need `pause` or `crash` in `kinds`.
    *
-   * The first occurrence of a schedule with `retries` gets its own faults. An attempt is paused
-   * just before a write, until a retry has overtaken it. With at least four `retries`, any ten
-   * consecutive seeds visit the job's first ten distinct writes. These faults fail up to three
-   * attempts, so wait for the job instead of a fixed time.
+   * The first occurrence of a schedule with `retries` gets its own faults. An attempt crashes
+   * after a write, or is paused before one until a retry has overtaken it. With at least four
+   * `retries`, any ten consecutive seeds visit the job's first ten distinct writes. These faults
+   * fail up to three attempts, even after `for`, so wait for the job instead of a fixed time.
    *
    * Any other write is seldom hit if it makes up less than one in 40 of all writes. If your service
    * writes a frequent heartbeat, slow it down in the test.
@@ -232,8 +232,10 @@ export function drawFaultSteps(
   }
   if (requests) faults = [...faults, ...draw(aroundRequests, 'swarm/requests', menu)];
   if (resets) faults = [...faults, ...draw(requestResets, 'swarm/resets', menu)];
-  if (requests)
-    faults = [...faults, ...aroundJobWrites(seed).filter(({ act }) => allowed.has(act.do))];
+  if (requests) {
+    const steps = aroundJobWrites(seed, resets === true);
+    faults = [...faults, ...steps.filter(({ act }) => allowed.has(act.do))];
+  }
   if (resets) faults = [...faults, jobWriteReset(seed)];
   // Peers refuse a duplicate id only while they are linked to the process that already uses that id
   // (section 1).
