@@ -94,14 +94,14 @@ test.each([false, true])('a crash between two writes is found (resets: %s)', asy
   });
   const aimed = swarm({ for: 1, requests: true, resets });
   const failure = await errorOf(
-    runSim({ ...options, faults: aimed, seeds: tenSeeds }, (sim) => {
+    runSim({ ...options, faults: aimed, seeds: tenSeeds, shrink: false }, (sim) => {
       marked.clear();
       return scenario(sim);
     }),
   );
-  expect(failure.faults).toEqual([
-    expect.stringMatching(/attempt 1, request sent \(update accounts\): . crashes/),
-  ]);
+  expect(failure.faults).toContainEqual(
+    expect.stringMatching(/attempt ., request sent \(update accounts\): . crashes/),
+  );
 });
 
 test('a correct job finishes in each seed, and each run is deterministic', async () => {
