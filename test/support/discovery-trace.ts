@@ -12,7 +12,6 @@
  *     stopped a b                   Kubernetes reports that these containers are not running
  *     partly a                      a different container runs in the stopped pod a
  *     booting a b                   Kubernetes reports that these containers have just restarted
- *     terminating a                 Kubernetes reports that the pod a is being deleted
  *     obstacle a · clear a          add or remove a bootstrap blocker in a's lookup results
  *     fail a [no]                   a's lookups fail; with `no`, they succeed again
  *
@@ -159,7 +158,6 @@ class Player {
   #stopped: readonly string[] = [];
   #partlyRunning: readonly string[] = [];
   #booting: readonly { address: string; startedAt: number }[] = [];
-  #terminating: readonly string[] = [];
   #mute: readonly string[] = [];
   readonly #muted: (() => void)[] = [];
   #lines: string[] = [];
@@ -203,7 +201,6 @@ class Player {
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
     else if (command === 'extra') this.#extra = words;
     else if (command === 'stopped') this.#stopped = words;
-    else if (command === 'terminating') this.#terminating = words;
     else if (command === 'partly') this.#partlyRunning = words;
     else if (command === 'vote') this.#moveVote(this.#peer(id));
     else if (command === 'handoff') return [handoffOf(this.#peer(id))];
@@ -285,7 +282,6 @@ class Player {
       stopped: this.#stopped,
       partlyRunning: this.#partlyRunning,
       booting: this.#booting,
-      terminating: this.#terminating,
       lacksPort: peer.isWorker,
     };
     const list = peer.list ?? this.#list;

@@ -10,10 +10,14 @@ import type { LinkedNote, Report } from './report.ts';
 
 interface Member {
   readonly address: string | null;
-  /** When it last reported this mesh without a quorum. */
+  /** When it first and last reported this mesh without a quorum. */
+  readonly firstHeardAt: number;
   readonly heardAt: number;
   readonly isDialed: boolean;
 }
+
+/** How long a replaced instance may keep running. This is Kubernetes' default grace period. */
+const exitMsMax = 30_000;
 
 export class MemberDials {
   readonly #self: PeerId;
@@ -34,21 +38,20 @@ export class MemberDials {
     // If a candidate has linked by itself, the fault may be on the reporting host. That host must
     // not become ready or get a vote, and the candidate can take over the vote instead.
     const isReached = own.linkedNotes.some((note) => this.#isUndialedCandidate(note));
-    const isDialed = known !== undefined && !isReached && !this.#isOnlyNewcomer(report, known);
-    this.#members.set(report.id, { address: report.address, heardAt: own.now, isDialed });
+    const isDialed =
+      known !== undefined && !isReached && !this.#isOnlyNewcomer(report, known, own.now);
+    const times = { firstHeardAt: known?.firstHeardAt ?? own.now, heardAt: own.now };
+    this.#members.set(report.id, { address: report.address, ...times, isDialed });
     return isDialed;
   }
 
   /**
-   * Returns whether the member has never had a quorum, and no other instance has failed to link
-   * since its last response. It may belong to a release that cannot open connections, which must not
-   * replace the healthy instances.
+   * Returns whether the member has never had a quorum, and is the only one that fails to link. It
+   * may belong to a release that cannot open connections, and must not replace healthy instances.
    */
-  #isOnlyNewcomer({ address, lastQuorum }: Report, { heardAt, isDialed }: Member): boolean {
-    if (lastQuorum || isDialed) return false;
-    return [...this.#members.values()].every(
-      (it) => it.address === address || it.heardAt < heardAt,
-    );
+  #isOnlyNewcomer({ lastQuorum }: Report, member: Member, now: number): boolean {
+    if (lastQuorum || member.isDialed) return false;
+    return ![...this.#members.values()].some((other) => failTogether(member, other, now));
   }
 
   #showsUnlinkedMember({ hasQuorum, id, isLeaving, mesh }: Report, own: OwnState): boolean {
@@ -61,4 +64,15 @@ export class MemberDials {
   #isUndialedCandidate({ address, id, isCommand }: LinkedNote): boolean {
     return address !== null && !isCommand && !this.#members.get(id)?.isDialed;
   }
+}
+
+/**
+ * Returns whether a second instance has failed to link since the member's last response. If one of
+ * them is much older, the other may be its replacement, so the older one gets time to exit.
+ */
+function failTogether(member: Member, other: Member, now: number): boolean {
+  if (other.address === member.address || other.heardAt < member.heardAt) return false;
+  const apartMs = Math.abs(member.firstHeardAt - other.firstHeardAt);
+  const togetherMs = now - Math.max(member.firstHeardAt, other.firstHeardAt);
+  return togetherMs >= Math.min(apartMs, exitMsMax);
 }
