@@ -112,7 +112,7 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
       network.link(second.id, healthy.id).refuse();
       network.link(second.id, first.id).refuse();
       network.link(first.id, second.id).refuse();
-      await run.pass(40);
+      await run.pass(70);
       const keepsVote = run.deployment.voters.includes(healthy);
       run.check('churn', keepsVote, 'The only healthy instance has lost its vote');
       await requireGrants(run, [healthy]);
