@@ -48,6 +48,7 @@ export const releases: readonly Release[] = [
   { commit: 'b91cc7a3', ...usual }, // 0.5.0
   { commit: '84790533', ...usual }, // 0.6.0
   { commit: '4acbe076', ...usual }, // 0.7.0
+  { commit: '9524840d', ...usual }, // 0.7.1
 ];
 
 /** The first release with each feature. All later releases have it too. */

@@ -57,6 +57,11 @@ export async function recordFixedVoters(
     return read('a').includes('"type":"peeked"');
   });
   await retryJob(a);
+  const newJob = a.schedule('new', '@yearly', () => {});
+  await until('a has announced the first run of a new job', () => {
+    return /"input":\{"type":"write"[^\n]*"isAdvisory":true/.test(read('a'));
+  });
+  await newJob.stop();
   await timeOutOnSemaphore(b, m);
 
   await c.close();

@@ -226,6 +226,37 @@ const releases = [
     ],
     hasSavedRuns: true,
   },
+  {
+    commit: '9524840d',
+    format: 3,
+    grants: 16,
+    state: {
+      incarnation: 389147831539846,
+      mark: 389147857662036,
+      kept: {
+        state: {
+          configuration: { leaseMs: 2000, members: true, voters: ['a', 'b', 'c'] },
+        },
+      },
+    },
+    more: [
+      {
+        name: 'folder',
+        grants: 5,
+        holders: 'vm-6624b9d48fvm-d8689db1f9vm-2b1285ef7cvm-d8689db1f9',
+        processes: [
+          'vm-2b1285ef7c',
+          'vm-2b1285ef7c#2',
+          'vm-6624b9d48f',
+          'vm-6624b9d48f#2',
+          'vm-d8689db1f9',
+          'vm-d8689db1f9#2',
+          'vm-d8689db1f9#3',
+        ],
+      },
+    ],
+    hasSavedRuns: true,
+  },
 ];
 
 function recordsByPlace(text: string): Record<string, unknown> {
@@ -349,6 +380,14 @@ test.each([
 ])('the file %s that b91cc7a3 stored contains %s', (name, text) => {
   const bytes = readFileSync(new URL(`b91cc7a3/${name}`, import.meta.url));
   expect(String(gunzipSync(bytes))).toContain(text);
+});
+
+test('the trace of peers that 9524840d stored has an advisory read and write', () => {
+  const bytes = readFileSync(new URL('9524840d/peers.ndjson.gz', import.meta.url));
+  const advisory = sim.readTrace(String(gunzipSync(bytes))).flatMap((event) => {
+    return event.type === 'step' && 'isAdvisory' in event.input ? event.input.type : [];
+  });
+  expect(new Set(advisory)).toEqual(new Set(['read', 'write']));
 });
 
 test('the shutdown note that 4acbe076 stored lists its last run', () => {
