@@ -38,6 +38,8 @@ export interface Place {
   readonly isObservable?: boolean;
   /** If true, only explicit proposals change the configuration. The peer's options do not. */
   readonly hasUniqueIds?: boolean;
+  /** Whether its peer splits long turns, as in production. `stall` acts as synchronous work. */
+  readonly isPaced?: boolean;
 }
 
 export class World {
@@ -63,6 +65,7 @@ export class World {
       lonePeers: null,
       isObservable: place.isObservable ?? false,
       hasUniqueIds: place.hasUniqueIds,
+      ...(place.isPaced && { hasFakeTimers: () => false }),
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,
       random: () => this.random.next() / 0x1_0000_0000,

@@ -159,7 +159,12 @@ export class Campaign {
     let thrown: SettledWork['thrown'] | undefined;
     try {
       if (signal.aborted) return { state: 'over' };
-      const value = await calls.scope.work(lock, () => work(signal, lock));
+      // Many elections can be won together (rule 6.11).
+      const value = await calls.turns.run(lock.grant.batch, () => {
+        lock.grant.endIfExpired();
+        signal.throwIfAborted();
+        return calls.scope.work(lock, () => work(signal, lock));
+      });
       if (signal.aborted) return abortedOutcome(lock);
       // Tasks that the work has left running must stop before the next leader starts (rule 15.25).
       term.abort(workReturned(lock.names));

@@ -135,6 +135,7 @@ export class MeshElection extends CheckedEmitter implements Election {
     const announced: LeaderCallback<T> = (term, lock) => {
       // A single-peer mesh grants the lock in the same turn as `elect`, with changes still queued.
       this.#emitChanges();
+      term.throwIfLost();
       term.signal.throwIfAborted();
       return work(term, lock);
     };

@@ -14,6 +14,7 @@ import { LockLostError, type NoQuorumError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
 import { copyWithHidden, hiddenIn } from '../codec/hidden-properties.ts';
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
+import { isMaxHoldExpiry } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import { type ClaimRequest, maxHoldOf } from '../locks/lock-request.ts';
 import { lockName, msOf, nameOf, optionsOf, requireWork, signalOf } from '../options/checks.ts';
@@ -125,7 +126,12 @@ export class RunOnce {
       kept = isServed ? cachedResultFor(call, records.start(recordName)) : null;
     }
     signal?.throwIfAborted();
-    if (kept !== null) return decodeResult(kept);
+    if (kept !== null) {
+      // A kept result needs no I/O, so a loop of calls must yield here (rule 6.11).
+      const turn = calls.turns.admit();
+      if (turn !== null) await turn;
+      return decodeResult(kept);
+    }
     // A caller that holds locks needs its own claim, for deadlock detection (protocol section 9).
     const needsOwnClaim = lifecycle.state !== 'open' || request.holding?.length;
     const { share, value } = await (needsOwnClaim ? this.#lead(call) : this.#join(call));
@@ -170,8 +176,7 @@ export class RunOnce {
       return result;
     } catch (error) {
       // Followers would get the same mesh error. Errors from the work or options are not shared.
-      const hitMaxHold = error instanceof LockLostError && error.reason === 'max-hold';
-      const isShared = call.lock === null && !signal?.aborted && !hitMaxHold;
+      const isShared = call.lock === null && !signal?.aborted && !isMaxHoldExpiry(error);
       if (isShared) for (const { reject } of [...followers.values()]) reject(error);
       throw error;
     } finally {
@@ -222,9 +227,15 @@ export class RunOnce {
         fullResult?.token === record.token ? fullResult.share : () => decodeResult(record.value);
       return { share, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
     }
-    call.signal?.throwIfAborted();
-    call.lock = lock;
-    const value = await calls.scope.run(lock, call.work);
+    const work = (): unknown => {
+      call.lock = lock;
+      return call.work(lock);
+    };
+    // The responses to many reads arrive together (rule 6.11).
+    const value = await calls.turns.run(lock.grant.batch, () => {
+      call.signal?.throwIfAborted();
+      return calls.scope.run(lock, work);
+    });
     // Add 1 µs, so that a call made at this same clock reading counts as earlier than `endedAt`.
     const endedAt = runtime.monotonic() + 0.001;
     const result: Result = { value, share: () => value, endedAt, keepMs: call.keepMs };

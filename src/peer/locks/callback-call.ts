@@ -4,12 +4,10 @@
  */
 
 import type { Lock } from '../api/lock.ts';
-import type { RunOptions } from './callback-scope.ts';
+import type { RunCall } from './callback-scope.ts';
 import { type Calls, unlessAborted } from './calls.ts';
-import type { ClaimRequest } from './lock-request.ts';
 
-export interface CallbackCall<T> extends RunOptions {
-  readonly claim: ClaimRequest;
+export interface CallbackCall<T> extends RunCall {
   /** The caller's `holding` option, not yet validated. */
   readonly holding: unknown;
   readonly callback: (lock: Lock) => T;
@@ -20,7 +18,8 @@ export interface CallbackCall<T> extends RunOptions {
 export async function callWithLock<T>(calls: Calls, call: CallbackCall<T>): Promise<Awaited<T>> {
   const { callback, claim, holding, ifBusy } = call;
   const request = calls.scope.withHolding(claim, holding);
+  const batch = calls.turns.joinBatch();
   const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined));
-  if (lock === null) return (await ifBusy?.()) as Awaited<T>;
+  if (lock === null) return await calls.turns.run(batch, () => ifBusy?.() as T);
   return await calls.scope.runAndRelease(lock, callback, call);
 }

@@ -3,6 +3,7 @@
  * needs those locks to detect deadlocks (rule 9.1).
  */
 
+import { LockStolenError } from '../api/errors.ts';
 import type { Lock } from '../api/lock.ts';
 import { messageOf } from '../api/thrown-values.ts';
 import { describeNames, describeValue } from '../api/words.ts';
@@ -14,6 +15,7 @@ import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
+import type { TurnPacer } from './turn-pacer.ts';
 
 /** Maximum call sites captured per second. Each adds about a quarter to the cost of a lock. */
 const sampledMax = 1_000;
@@ -27,15 +29,24 @@ export interface RunOptions {
    * running stop before the next holder starts (rule 15.25).
    */
   readonly abortsOnError?: boolean;
-  readonly callSite?: CallSite | null;
+  /** Whether the callback starts although its lock was just stolen, as Web Locks requires. */
+  readonly startsIfStolen?: boolean;
+}
+
+/** The call that a callback belongs to. */
+export interface RunCall extends RunOptions {
+  readonly claim: ClaimRequest;
+  readonly callSite: CallSite | null;
 }
 
 export class CallbackScope {
   readonly #context: PeerContext;
+  readonly #turns: TurnPacer;
   #sampled = { second: 0, count: 0 };
 
-  constructor(context: PeerContext) {
+  constructor(context: PeerContext, turns: TurnPacer) {
     this.#context = context;
+    this.#turns = turns;
   }
 
   /** Returns the locks of the enclosing callbacks, innermost first. Only `work` adds such locks. */
@@ -53,11 +64,15 @@ export class CallbackScope {
   async runAndRelease<T>(
     lock: HeldLock,
     callback: (lock: Lock) => T,
-    options: RunOptions,
+    call: RunCall,
   ): Promise<Awaited<T>> {
-    lock.grant.callSite = options.callSite ?? null;
+    lock.grant.callSite = call.callSite;
     try {
-      return await this.run(lock, callback, options);
+      // Earlier callbacks of the batch may have used up the turn since the grant (rule 6.11).
+      return await this.#turns.run(lock.grant.batch, () => {
+        call.claim.signal?.throwIfAborted();
+        return this.run(lock, callback, call);
+      });
     } finally {
       lock.grant.callSite = null;
       await lock.release();
@@ -83,8 +98,10 @@ export class CallbackScope {
         if (end === undefined) reject(error);
         else this.onLateFailure(lock, error, end);
       };
-      // Skip the callback: the peer has closed since the grant, so the lock may have a new holder.
-      if (end !== undefined && this.#context.lifecycle.state !== 'open') return;
+      // Skip the callback if the lock has ended, because it may have a new holder (rule 6.10).
+      lock.grant.endIfExpired();
+      const isStolen = end instanceof LockStolenError && this.#context.lifecycle.state === 'open';
+      if (end !== undefined && !(isStolen && options?.startsIfStolen)) return;
       this.work(lock, () => callback(lock)).then(onSuccess, onFailure);
     });
   }

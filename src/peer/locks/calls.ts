@@ -12,7 +12,7 @@ import { Table } from '../../protocol/collections/table.ts';
 import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
-import type { LockmeshError } from '../api/errors.ts';
+import { type LockmeshError, LockStolenError } from '../api/errors.ts';
 import type { AcquireTrace } from '../api/events.ts';
 import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
@@ -38,6 +38,7 @@ import {
 import { watchNested } from './nested-calls.ts';
 import { PermitPools } from './semaphores/permit-pools.ts';
 import { covers } from './shared-claims.ts';
+import { TurnPacer } from './turn-pacer.ts';
 
 /** Returns the current state of the mesh, for error messages. */
 type ViewMesh = () => Pick<FailureContext, 'voters' | 'whyNoMesh'>;
@@ -51,6 +52,7 @@ export class Calls implements CoreCallHandler {
   readonly scope: CallbackScope;
   readonly drain: Drain;
   readonly pools: PermitPools;
+  readonly turns: TurnPacer;
   /** Whether to capture call sites, which doubles a call's cost. Off until a lock is leaked. */
   recordsCallSites = false;
   /** Number of locks granted to callers so far. */
@@ -66,7 +68,8 @@ export class Calls implements CoreCallHandler {
     this.#context = context;
     this.#viewMesh = viewMesh;
     this.grants = new Grants(context);
-    this.scope = new CallbackScope(context);
+    this.turns = new TurnPacer(context.runtime);
+    this.scope = new CallbackScope(context, this.turns);
     this.drain = new Drain(this.waiting, this.grants);
     this.pools = new PermitPools(context, this);
   }
@@ -137,13 +140,25 @@ export class Calls implements CoreCallHandler {
     // Only the simulator pauses here, to explore different call orders.
     const pause = runtime.watcher?.onAsk?.({ isRefused: !isAllowed });
     if (pause !== undefined) await pause;
-    if (!isAllowed) throw lifecycle.closedError(`Cannot acquire ${describeRequest(request)}`);
-    const answer = await this.#dispatch(request);
-    // The holder may block the event loop, so the grant must be announced first (rule 5.11).
-    const { announced } = core.driver;
-    if (announced !== null) await announced;
+    const batch = this.turns.joinBatch();
+    let answer: Outcome;
+    let turn: Promise<void> | null = null;
+    try {
+      if (!isAllowed) throw lifecycle.closedError(`Cannot acquire ${describeRequest(request)}`);
+      answer = await this.#dispatch(request);
+      // The holder may block the event loop, so the grant must be announced first (rule 5.11).
+      const { announced } = core.driver;
+      if (announced !== null) await announced;
+    } finally {
+      // Any outcome may need no I/O, so a loop of calls must yield here (rule 6.11). Follow-up
+      // claims, elections and schedules are paced where their work starts.
+      if (!request.hasWaited && !request.isBackground) turn = this.turns.admit(batch);
+      if (turn !== null) await turn;
+    }
     const outcome = unlessAborted(request, answer);
     if (outcome instanceof HeldLock) {
+      if (turn !== null) throwIfEndedInQueue(outcome);
+      outcome.grant.batch = batch;
       this.lockCount += 1;
       return outcome;
     }
@@ -374,6 +389,16 @@ export function unlessAborted<T>({ signal }: ClaimRequest, outcome: T): T {
   if (signal?.aborted !== true) return outcome;
   if (outcome instanceof HeldLock) void outcome.release();
   throw signal.reason;
+}
+
+/**
+ * Throws if a lock has ended while its caller waited for a turn, because the caller of `acquire`
+ * would not check. A job acquires its lock again, and a stolen Web Lock still runs its callback.
+ */
+function throwIfEndedInQueue(lock: HeldLock): void {
+  if (!lock.grant.expectsWaiters && !(lock.grant.state instanceof LockStolenError)) {
+    lock.throwIfLost();
+  }
 }
 
 /** Wraps `resolve` so that the granted lock records where it was requested. */

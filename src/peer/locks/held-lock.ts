@@ -161,6 +161,8 @@ export class Grant implements HeldByCaller {
   lock: () => HeldLock;
   /** Where the lock was requested. Recorded only if a warning may need it. */
   callSite: CallSite | null = null;
+  /** The `TurnPacer` batch of the call that obtained this lock. */
+  batch = 0;
   /** Number of `watchUnreleased` scans that have seen this lock. */
   scans = 0;
   /** Whether the work has finished, and the lock is only kept to block other claims for a while. */

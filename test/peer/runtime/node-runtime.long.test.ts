@@ -118,6 +118,39 @@ test.each([
   expect([lock.held, peer.status().pending]).toEqual([true, 0]);
 });
 
+describe('a batch of slow callbacks', () => {
+  /** Returns how many of three callbacks have started when the microtasks have run. */
+  async function countStarted(): Promise<number> {
+    await using peer = await createPeer({ logger: false });
+    let started = 0;
+    const work = (): void => {
+      started += 1;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60);
+    };
+    const calls = Promise.all([...'xyz'].map((name) => peer.withLock(name, work)));
+    for (let microtasks = 0; microtasks < 100; microtasks++) await null;
+    const count = started;
+    await calls;
+    return count;
+  }
+
+  test.each(Object.entries(mocks))('starts at once with %s', async (_, fake) => {
+    onTestFinished(() => {
+      vi.useRealTimers();
+      mock.timers.reset();
+    });
+    fake();
+    expect(await countStarted()).toBe(3);
+  });
+
+  test('is spread over turns although a monitoring agent has wrapped setTimeout', async () => {
+    const real = setTimeout;
+    vi.stubGlobal('setTimeout', (...args) => real(...args));
+    onTestFinished(() => void vi.unstubAllGlobals());
+    expect(await countStarted()).toBeLessThan(2);
+  });
+});
+
 test('after an event loop pause, a timer fires only once the sockets were read', async () => {
   const [near, far] = await openSockets();
   const order: string[] = [];

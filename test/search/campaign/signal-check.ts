@@ -1,16 +1,17 @@
 /**
  * The check `signals`: when finished work releases its lock, its signal has aborted if and only if
  * rule 15.25 requires it. The check runs at the release itself, before any next holder is granted.
+ * The same wrapper checks that the work starts under its lock (rule 6.10).
  */
 
-import type { Lock } from '../../../src/peer/index.ts';
+import { type Lock, LockStolenError } from '../../../src/peer/index.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
 import type { JudgedRun } from './judged-run.ts';
 
 /** The outcomes of the work after which its signal must abort. */
 export type AbortsAfter = 'any outcome' | 'an error' | 'no outcome';
 
-type Holder = Pick<Lock, 'signal' | 'token'>;
+type Holder = Pick<Lock, 'signal' | 'token'> & Partial<Pick<Lock, 'throwIfLost'>>;
 
 interface Finished {
   readonly signal: AbortSignal;
@@ -39,7 +40,14 @@ export class SignalCheck {
     work: (...args: Args) => Promise<void>,
   ): (...args: Args) => Promise<void> {
     return async (...args) => {
-      const [{ signal, token }] = args;
+      const [{ signal, throwIfLost, token }] = args;
+      try {
+        throwIfLost?.();
+      } catch (error) {
+        // The Web Locks standard runs the callback of a lock that was just stolen.
+        const isAllowed = abortsAfter === 'no outcome' && error instanceof LockStolenError;
+        this.#run.check('callbacks', isAllowed, `${node} starts work without its lock: ${error}`);
+      }
       const note = (mustAbort: boolean, error?: unknown): void => {
         if (signal.aborted) return;
         this.#finished.set(`${node} ${name} ${token}`, { signal, mustAbort, error });

@@ -6,6 +6,7 @@
 import { keyOf } from '../../../src/sim/world/random.ts';
 import type { DeployedStory } from './deployed-run.ts';
 import { storiesOfAnnouncements } from './stories-of-announcements.ts';
+import { storiesOfBatches } from './stories-of-batches.ts';
 import { storiesOfFounding } from './stories-of-bootstrap.ts';
 import { storiesOfBusyHosts } from './stories-of-busy-hosts.ts';
 import { storiesOfChange } from './stories-of-change.ts';
@@ -47,6 +48,7 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
   [1, storiesOfWaiters],
   [3 / 4, storiesOfChange],
   [1 / 4, storiesOfStops],
+  [1 / 4, storiesOfBatches],
   [1 / 2, storiesOfPermits],
   [1 / 4, storiesOfJobs],
   [1 / 4, storiesOfResults],

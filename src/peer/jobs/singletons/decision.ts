@@ -10,9 +10,10 @@
  */
 
 import type { Recorded } from '../../../protocol/model/output.ts';
-import type { StoredRecord } from '../../../protocol/model/record.ts';
+import type { RecordContent, StoredRecord } from '../../../protocol/model/record.ts';
 import { downgradeToShared } from '../../../protocol/model/resources.ts';
 import { LockLostError, NoQuorumError, PeerClosedError } from '../../api/errors.ts';
+import { isMaxHoldExpiry } from '../../locks/failures.ts';
 import type { HeldLock } from '../../locks/held-lock.ts';
 import type { ClaimRequest } from '../../locks/lock-request.ts';
 import { claimOn, type JobContext, retryUnderRecordLock } from '../records/record-access.ts';
@@ -161,11 +162,7 @@ export class Decision {
     return await this.#recordAndStart(lock, read, taken);
   }
 
-  /**
-   * Writes the call's run to a quorum and starts it, or releases the run's locks on an error. No
-   * `await` may follow the last lock check, because other code could then close the peer before the
-   * work starts (rule 15.1).
-   */
+  /** Writes the call's run to a quorum and starts it, or releases the run's locks on an error. */
   async #recordAndStart(
     lock: HeldLock,
     read: Recorded,
@@ -173,28 +170,48 @@ export class Decision {
   ): Promise<Run | null> {
     // If the voters store no records, the occurrence's lock alone decides (rule 15.8).
     if (read.outcome === 'old-voters') return taken && this.#start(lock, read, taken);
-    const { records } = this.#context;
+    const { calls, records } = this.#context;
     const call = this.#call;
     call.tokens.push(lock.token);
     // This makes a closing peer keep the record's lock, so that it can still undo the write.
     lock.grant.beginWork();
-    try {
-      const content = await call.addRun(read.record, lock);
-      const { outcome } = await records.write(lock, call.recordName, content);
-      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left the mesh');
-      taken?.main?.lock.throwIfLost();
-      call.onWritten();
-    } catch (error) {
+    const abandon = async (error: unknown): Promise<never> => {
       // A closing peer starts no work, so undo the write. A different instance can then run the
-      // occurrence (rule 15.1).
-      const mustUndo = error instanceof PeerClosedError && !call.hasOwnRun(read.record);
+      // occurrence (rule 15.1). So can a later call, if `maxHold` expired during a long batch.
+      const isAvoidable = error instanceof PeerClosedError || isMaxHoldExpiry(error);
       taken?.end();
-      if (mustUndo) await this.#undoWrite(lock, read);
+      if (isAvoidable && !call.hasOwnRun(read.record)) await this.#undoWrite(lock, read);
       lock.grant.endWork();
       throw error;
+    };
+    let content: RecordContent;
+    try {
+      content = await call.addRun(read.record, lock);
+      const { outcome } = await records.write(lock, call.recordName, content);
+      if (outcome !== 'ok') throw records.noQuorumError(lock, 'a voter has left the mesh');
+    } catch (error) {
+      return await abandon(error);
     }
-    lock.grant.endWork();
-    return taken && this.#start(lock, read, taken);
+    // No `await` may follow the last lock check, because other code could then close the peer
+    // before the work starts (rule 15.1).
+    const start = (): Run | null | Promise<never> => {
+      try {
+        taken?.main?.lock.throwIfLost();
+      } catch (error) {
+        return abandon(error);
+      }
+      call.onWritten();
+      lock.grant.endWork();
+      return taken && this.#start(lock, read, taken);
+    };
+    // The responses to many writes arrive together (rule 6.11).
+    if (calls.turns.admits(call.batch)) return start();
+    return await calls.turns.defer(call.batch, () => {
+      // `remember` counts from the write, and must not be used up before the work starts.
+      const isKeptBriefly = call.occurrence.kind === 'text' && lock.held;
+      if (isKeptBriefly) records.send(lock, call.recordName, content);
+      return start();
+    });
   }
 
   /**

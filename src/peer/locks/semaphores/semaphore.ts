@@ -12,6 +12,7 @@ import { callbackOf, nameOf, requireWork, throwInvalid } from '../../options/che
 import type { Calls } from '../calls.ts';
 import type { HeldLock } from '../held-lock.ts';
 import {
+  type ClaimRequest,
   permitRequestOf,
   type SemaphoreShape,
   slotOf,
@@ -47,7 +48,7 @@ export class MeshSemaphore implements Semaphore {
   }
 
   readonly acquire = async (options?: PermitOptions): Promise<Permit> => {
-    return permitOf(await this.#obtain(options));
+    return permitOf(await this.#calls.obtain(this.#claimOf(options)));
   };
 
   readonly request = <T>(first: unknown, second?: unknown): Promise<Awaited<T>> => {
@@ -55,12 +56,9 @@ export class MeshSemaphore implements Semaphore {
     const callSite = scope.sampleCallSite();
     return unawaited(async (): Promise<Awaited<T>> => {
       const { options, callback } = permitCallOf<T>(first, second);
-      const lock = await this.#obtain(options);
-      const run = (): T => {
-        (options as PermitOptions | undefined)?.signal?.throwIfAborted();
-        return callback(permitOf(lock));
-      };
-      return await scope.runAndRelease(lock, run, { callSite });
+      const claim = this.#claimOf(options);
+      const lock = await this.#calls.obtain(claim);
+      return await scope.runAndRelease(lock, () => callback(permitOf(lock)), { claim, callSite });
     });
   };
 
@@ -69,10 +67,10 @@ export class MeshSemaphore implements Semaphore {
     return lock === null ? null : permitOf(lock);
   };
 
-  #obtain(options: unknown): Promise<HeldLock> {
+  #claimOf(options: unknown): ClaimRequest {
     const request = permitRequestOf(this.#shape, options);
     const { holding } = (options ?? {}) as PermitOptions;
-    return this.#calls.obtain(this.#calls.scope.withHolding(request, holding));
+    return this.#calls.scope.withHolding(request, holding);
   }
 }
 

@@ -1,0 +1,87 @@
+/** Bursts and loops of calls with synchronous work, in two real processes. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Child } from '../../support/child.ts';
+import { projectRoot } from '../../support/project-root.ts';
+import { isWindows } from '../../support/systems.ts';
+import type { Batch, InstanceOrders } from './synchronous-work-program.ts';
+
+const program = join(projectRoot(), 'dist/test/peer/locks/synchronous-work-program.js');
+const lease = 4_000;
+const workMs = 30;
+
+/**
+ * Two callbacks start within 50 ms, or fewer on a slow machine. A loop that moves from a socket's
+ * callback to an immediate gets that time twice before the next timer.
+ */
+const perTurnMax = { burst: 2, loop: 4 };
+
+const withCallbacks = [
+  'withLock',
+  'withLock on one name',
+  'withLock on a cached lock',
+  'locks.request',
+  'locks.request on a busy lock',
+  'semaphore.request',
+  'runOnce',
+  'a singleton job',
+  'election.run',
+  'a worker',
+  'schedule.run',
+] as const;
+
+const withoutCallbacks = [
+  'acquire',
+  'tryAcquire on a busy lock',
+  'acquire with an aborted signal',
+  'a kept result',
+  'query',
+  'ready',
+] as const;
+
+const instances: Record<string, Child<InstanceOrders>> = {};
+const discover = mkdtempSync(join(isWindows ? tmpdir() : '/tmp', 'lockmesh-'));
+
+beforeAll(async () => {
+  for (const name of ['voter', 'member']) {
+    const fail = (error: Error): never => {
+      throw error;
+    };
+    const options = { name, setup: { discover, lease }, patienceMs: 50_000, fail };
+    const instance = new Child<InstanceOrders>(program, options);
+    instances[name] = instance;
+    expect(await instance.tell('role')).toBe(name);
+    await instance.tell('hold');
+  }
+});
+
+afterAll(async () => {
+  for (const instance of Object.values(instances).reverse()) await instance.close();
+  rmSync(discover, { recursive: true, force: true, maxRetries: 20 });
+});
+
+describe.each(['voter', 'member'])('on the only %s', (role) => {
+  async function expectSuccess(batch: Batch): Promise<void> {
+    const result = await instances[role].tell('run', batch);
+    expect(result.errors).toEqual([]);
+    expect(result.order).toEqual(Array.from({ length: batch.count }, (_, id) => id));
+    expect(result.perTurnMax).toBeLessThanOrEqual(perTurnMax[batch.shape]);
+    for (const instance of Object.values(instances)) {
+      expect(await instance.tell('losses')).toEqual([]);
+    }
+  }
+
+  test.each(withCallbacks)('a burst of %s succeeds in order, while timers run', (call) =>
+    expectSuccess({ call, shape: 'burst', count: 6, workMs }),
+  );
+
+  test.each([...withCallbacks, ...withoutCallbacks])('timers run during a loop of %s', (call) =>
+    expectSuccess({ call, shape: 'loop', count: 7, workMs }),
+  );
+
+  test('a burst that outlasts the lease costs no process a lock', () =>
+    expectSuccess({ call: 'withLock', shape: 'burst', count: 150, workMs }));
+});

@@ -1,0 +1,203 @@
+/** Batches of callbacks with synchronous work, on a manual clock (rules 6.10 and 6.11). */
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { describe, expect, test } from 'vitest';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import { errorOf } from '../../support/waiting.ts';
+import { meshOfThree, onePeer, type World } from '../../support/world.ts';
+
+const paced = { isPaced: true };
+const ids = ['0', '1', '2', '3'];
+
+/** Returns callbacks that log their name, and then use up the turn. */
+function slowWork(world: World, ms = 60) {
+  const started: string[] = [];
+  const work = (name: string) => () => {
+    started.push(name);
+    world.stall(ms);
+  };
+  return { started, work };
+}
+
+async function stepUntil(world: World, isDone: () => boolean): Promise<void> {
+  for (let steps = 0; !isDone(); steps++) {
+    expect(steps).toBeLessThan(1_000);
+    await world.step();
+  }
+}
+
+/** Starts a batch of slow callbacks, and returns when only the first has run. */
+async function startBatch(world: World, call: (id: string, work: () => void) => Promise<unknown>) {
+  const { started, work } = slowWork(world);
+  await world.step();
+  const results = Promise.allSettled(ids.map((id) => call(id, work(id))));
+  await stepUntil(world, () => started.length > 0);
+  expect(started).toEqual(['0']);
+  return { results, started, work };
+}
+
+describe('in a short turn', () => {
+  test('callbacks interleave exactly as they do without pacing', async () => {
+    const [withPacing, without] = await Promise.all(
+      [paced, {}].map(async (place) => {
+        const { peer } = await onePeer({}, place);
+        const log: string[] = [];
+        const read = async (id: string): Promise<void> => {
+          log.push(`start ${id}`);
+          await null;
+          log.push(`end ${id}`);
+        };
+        await Promise.all(ids.map((id) => peer.withLock('x', () => read(id), { mode: 'shared' })));
+        return log;
+      }),
+    );
+    expect(withPacing.slice(0, ids.length)).toEqual(ids.map((id) => `start ${id}`));
+    expect(withPacing).toEqual(without);
+  });
+});
+
+describe('a callback that waits for a later turn', () => {
+  test("runs in its caller's async context", async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const request = new AsyncLocalStorage<string>();
+    const work = (): string | undefined => {
+      world.stall(60);
+      return request.getStore();
+    };
+    const calls = ids.map((id) => request.run(id, () => peer.withLock(id, work)));
+    expect(await Promise.all(calls)).toEqual(ids);
+    request.disable();
+  });
+
+  test('fails only its own call if it throws', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const work = (id: string): string => {
+      world.stall(60);
+      if (id === '2') throw new Error('bad row');
+      return id;
+    };
+    const calls = ids.map((id) => peer.withLock(id, () => work(id)).catch(String));
+    expect(await Promise.all(calls)).toEqual(['0', '1', 'Error: bad row', '3']);
+    expect(peer.status().held).toBe(0);
+  });
+
+  describe.each<[string, (peer: Peer, id: string, work: () => void, options: object) => unknown]>([
+    ['withLock', (peer, id, work, options) => peer.withLock(id, work, options)],
+    ['locks.request', (peer, id, work, options) => peer.locks.request(id, options, work)],
+    ['a semaphore', (peer, id, work, options) => peer.semaphore(id, 2).request(work, options)],
+    ['runOnce', (peer, id, work, options) => peer.runOnce(id, work, options)],
+    ['an election', (peer, id, work, options) => peer.elect(id).run(work, options)],
+  ])('in %s', (_, call) => {
+    test('never starts once its signal has aborted, and frees its lock', async () => {
+      const { world, peer } = await onePeer({}, paced);
+      const stop = new AbortController();
+      const options = { signal: stop.signal };
+      const batch = await startBatch(world, async (id, work) => call(peer, id, work, options));
+      stop.abort('canceled');
+      const results = await world.run(batch.results, 1);
+      expect(results.slice(1)).toMatchObject(Array(3).fill({ reason: 'canceled' }));
+      expect([batch.started, peer.status().held]).toEqual([['0'], 0]);
+    });
+
+    test('never starts once the peer has closed', async () => {
+      const { world, peer } = await onePeer({}, paced);
+      const batch = await startBatch(world, async (id, work) => call(peer, id, work, {}));
+      await world.run(Promise.all([peer.close(), batch.results]), 1);
+      expect(batch.started).toEqual(['0']);
+    });
+  });
+
+  test('runs during a drain', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const { results, started } = await startBatch(world, (id, work) => peer.withLock(id, work));
+    const closed = peer.close({ drain: 10_000 });
+    await world.settle();
+    await closed;
+    expect(await results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
+    expect(started).toEqual(ids);
+  });
+
+  test.each([
+    ['withLock', [], (peer: Peer, id: string, work: () => void) => peer.withLock(id, work)],
+    ['locks.request', ['3'], (peer: Peer, id: string, work) => peer.locks.request(id, work)],
+  ])('in %s, starts after a steal only if Web Locks requires it', async (_, expected, call) => {
+    const { world, peer } = await onePeer({ allowSteal: true }, paced);
+    const { results, started } = await startBatch(world, (id, work) => call(peer, id, work));
+    const stolen = peer.acquire('3', { steal: true });
+    await world.settle();
+    await stolen;
+    expect((await results)[3]).toMatchObject({ reason: { code: 'ERR_LOCK_STOLEN' } });
+    expect(started).toEqual(['0', '1', '2', ...expected]);
+  });
+});
+
+describe('during a batch', () => {
+  test('a new call goes first, so that it keeps its maxHold', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const { results, started } = await startBatch(world, (id, work) => peer.withLock(id, work));
+    await world.step();
+    const late = peer.withLock('late', () => [...started], { maxHold: 100 });
+    await world.settle();
+    expect((await late).length).toBeLessThanOrEqual(2);
+    await results;
+  });
+
+  test('a call from before the batch keeps its maxHold too', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const held = await peer.acquire('early');
+    const early = peer.withLock('early', () => 'done', { maxHold: 100 });
+    await world.settle();
+    const { started } = await startBatch(world, (id, work) => peer.withLock(id, work));
+    void held.release();
+    await stepUntil(world, () => started.length === ids.length);
+    expect(await early).toBe('done');
+  });
+
+  test('acquire rejects instead of returning a lock that ended while it waited', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    await world.step();
+    await peer.withLock('slow', () => world.stall(60));
+    const late = errorOf(peer.acquire('late'));
+    for (let microtasks = 0; microtasks < 10; microtasks++) await null;
+    const closed = peer.close();
+    await world.settle();
+    await closed;
+    expect(await late).toMatchObject({ code: 'ERR_PEER_CLOSED' });
+  });
+});
+
+describe('an occurrence that waits for a later turn', () => {
+  test('runs on a different instance if its peer closes', async () => {
+    const { world, a, b } = await meshOfThree({}, paced);
+    const { started, work } = await startBatch(world, (id, slow) => {
+      return a.singleton('job', slow, { per: 'fire' })(id);
+    });
+    const closed = a.close();
+    await world.run(closed, 100);
+    const again = ids.map((id) => b.singleton('job', work(id), { per: 'fire' })(id));
+    await world.run(Promise.all(again), 100);
+    expect(started.toSorted()).toEqual(ids);
+  });
+
+  test('is either run or left for a later call if the batch outlasts its maxHold', async () => {
+    const { world, a } = await meshOfThree({}, paced);
+    const { started, work } = slowWork(world, 200);
+    const many = Array.from({ length: 12 }, (_, id) => `id ${id}`);
+    const run = (id: string) => a.singleton('job', work(id), { per: 'fire', maxHold: 100 })(id);
+    await world.run(Promise.allSettled(many.map(run)), 5_000);
+    expect(started.length).toBeLessThan(many.length);
+    for (const id of many) await world.run(errorOf(run(id)), 300);
+    expect(started.toSorted()).toEqual(many.toSorted());
+  });
+
+  test('is remembered from the start of its work', async () => {
+    const { world, a, b } = await meshOfThree({}, paced);
+    const options = { per: 'fire', remember: 100 } as const;
+    const { started, work } = await startBatch(world, (id, slow) => {
+      return a.singleton('job', slow, options)(id);
+    });
+    await stepUntil(world, () => started.length === 3);
+    await world.run(b.singleton('job', work('again'), options)('3'), 100);
+    expect(started).toEqual(ids);
+  });
+});
