@@ -183,7 +183,11 @@ export interface Election extends AsyncDisposable, EventEmitter {
 
   /**
    * Steps down if this peer is the leader, and campaigns again from the back of the queue. If no
-   * other peer is waiting, this peer immediately becomes the leader again.
+   * other peer is waiting, this peer immediately becomes the leader again. You can also call this
+   * method in a `change` listener, in which case the work may not start at all.
+   *
+   * If the leader resigns within a second of winning three times in a row, it waits before each
+   * further campaign. That backoff starts at 100 ms and doubles up to 10 s.
    *
    * @returns a promise that resolves when the work has settled and the lock is released. If called
    * from within the work, it resolves immediately

@@ -10,6 +10,7 @@
 
 import type { LeaderCallback } from '../api/election.ts';
 import { NoQuorumError, OverloadedError } from '../api/errors.ts';
+import type { Lock } from '../api/lock.ts';
 import { type BackoffRange, delayMs } from '../connections/backoff.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { workReturned, workThrew } from '../locks/abort-reasons.ts';
@@ -34,11 +35,11 @@ export interface CampaignContext extends PeerContext {
   readonly working: Map<string, Set<Term>>;
 }
 
-/** How a term ended. `over`: lost, resigned or stopped. `released`: the work released the lock. */
+/** How a term ended. `over`: lost or stopped. `resigned`: by `resign()`, or by a release. */
 export type Outcome<T> =
   | { readonly state: 'returned'; readonly value: T }
   | { readonly state: 'threw'; readonly error: unknown }
-  | { readonly state: 'over' | 'released' };
+  | { readonly state: 'over' | 'resigned' };
 
 /** Work that returned or threw without having been aborted. Its lock is not released yet. */
 export interface SettledWork {
@@ -54,6 +55,9 @@ export interface WorkRecord {
   update(work: SettledWork): Promise<void>;
 }
 
+/** Backoff between a worker's runs, or a leader's brief terms. Another instance may take over. */
+export const restartBackoff: BackoffRange = { firstMs: 100, maxMs: 10_000 };
+
 /** Backoff after a failed claim. It is short, because the mesh may recover at any moment. */
 const claimBackoff: BackoffRange = { firstMs: 50, maxMs: 1_000 };
 
@@ -64,17 +68,29 @@ export class Campaign {
   readonly #stop = new AbortController();
   readonly #callSite = captureCallSite();
   #term: Term | null = null;
+  /** The latest lock. A `change` listener hears of it before `#term` is set. */
+  #lock: Lock | null = null;
+  #grantedAt = 0;
 
   constructor(context: CampaignContext, claim: ClaimRequest, kind: CampaignKind) {
     this.#context = context;
     this.#kind = kind;
-    this.#claim = { ...claim, isBackground: true, signal: this.#stop.signal };
+    const onGranted = (lock: Lock): void => {
+      this.#lock = lock;
+      this.#grantedAt = context.runtime.monotonic();
+    };
+    this.#claim = { ...claim, isBackground: true, onGranted, signal: this.#stop.signal };
     context.duplicates.add(claim.resources[0]?.name ?? '', kind, this.#stop.signal);
   }
 
   /** Whether this campaign currently holds the lock. Each read checks the lock's deadline. */
   get leads(): boolean {
     return this.#term?.lock.held ?? false;
+  }
+
+  /** Time since the latest term began. */
+  get termMs(): number {
+    return this.#context.runtime.monotonic() - this.#grantedAt;
   }
 
   /** Whether the caller is running inside the leader's work. */
@@ -94,14 +110,14 @@ export class Campaign {
     term.finished = working;
     const outcome = await working;
     this.#term = null;
-    if (outcome.state === 'over' || outcome.state === 'released') signal.throwIfAborted();
+    if (outcome.state === 'over' || outcome.state === 'resigned') signal.throwIfAborted();
     return outcome;
   }
 
-  /** Ends the current term, if any. Resolves once the work has finished. */
-  async endTerm(reason: unknown): Promise<void> {
-    this.#term?.abort(reason);
-    await this.#term?.finished;
+  /** Ends the current term, even if its work has not started. Resolves after the release. */
+  async resign(): Promise<void> {
+    this.#term?.resign();
+    await (this.#term?.finished ?? this.#lock?.release());
   }
 
   /** Aborts the work's signal. `lead` rejects once the work has finished. */
@@ -158,14 +174,14 @@ export class Campaign {
     working.set(lock.name, terms.add(term));
     let thrown: SettledWork['thrown'] | undefined;
     try {
-      if (signal.aborted) return { state: 'over' };
+      if (signal.aborted) return abortedOutcome(term);
       // Many elections can be won together (rule 6.11).
       const value = await calls.turns.run(lock.grant.batch, () => {
         lock.grant.endIfExpired();
         signal.throwIfAborted();
         return calls.scope.work(lock, () => work(signal, lock));
       });
-      if (signal.aborted) return abortedOutcome(lock);
+      if (signal.aborted) return abortedOutcome(term);
       // Tasks that the work has left running must stop before the next leader starts (rule 15.25).
       term.abort(workReturned(lock.names));
       earlyReturns.onReturned(lock.name, this.#kind, startedAt);
@@ -178,7 +194,7 @@ export class Campaign {
         return { state: 'threw', error };
       }
       calls.scope.onLateFailure(lock, error, signal.reason);
-      return abortedOutcome(lock);
+      return abortedOutcome(term);
     } finally {
       term.onSettled();
       terms.delete(term);
@@ -195,10 +211,7 @@ export class Campaign {
   }
 }
 
-/**
- * Returns the outcome of an aborted term: `released` if the work released the lock, whether before
- * or after its signal aborted.
- */
-function abortedOutcome({ grant }: HeldLock): Outcome<never> {
-  return { state: grant.state === 'released' ? 'released' : 'over' };
+/** The work may release its lock before or after its signal has aborted. */
+function abortedOutcome({ hasResigned }: Term): Outcome<never> {
+  return { state: hasResigned ? 'resigned' : 'over' };
 }

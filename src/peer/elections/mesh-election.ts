@@ -15,8 +15,13 @@ import { requireWork, signalIn } from '../options/checks.ts';
 import { listen } from '../runtime/abort-signals.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
-import { Campaign, type CampaignContext } from './campaign.ts';
-import { resignedFrom } from './term.ts';
+import { Campaign, type CampaignContext, restartBackoff } from './campaign.ts';
+
+/**
+ * A leader backs off once it has resigned more than `countMax` times in a row, each time within
+ * `msMax` of winning. Without a rival, it would otherwise win and resign in a busy loop.
+ */
+const briefTerms = { countMax: 2, msMax: 1_000 };
 
 /** @param settled resolves once the election's work is no longer running */
 type OnClosed = (settled: Promise<unknown>) => void;
@@ -88,7 +93,7 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   async resign(): Promise<void> {
     const campaign = this.#campaign;
-    const ended = campaign?.endTerm(resignedFrom(this.name));
+    const ended = campaign?.resign();
     if (campaign?.isWithin !== true) await ended;
   }
 
@@ -140,10 +145,14 @@ export class MeshElection extends CheckedEmitter implements Election {
       return work(term, lock);
     };
     try {
-      for (;;) {
+      for (let briefCount = 0; ; ) {
         const outcome = await campaign.lead(announced);
         if (outcome.state === 'returned') return outcome.value;
         if (outcome.state === 'threw') throw outcome.error;
+        const isBrief = outcome.state === 'resigned' && campaign.termMs < briefTerms.msMax;
+        briefCount = isBrief ? briefCount + 1 : 0;
+        const attempts = briefCount - briefTerms.countMax;
+        if (attempts > 0) await campaign.pause(restartBackoff, attempts);
       }
     } finally {
       stopListening?.();

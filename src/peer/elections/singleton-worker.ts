@@ -6,16 +6,12 @@
 import type { LeaderCallback } from '../api/election.ts';
 import type { RunningSingleton } from '../api/singleton.ts';
 import { describeNames } from '../api/words.ts';
-import type { BackoffRange } from '../connections/backoff.ts';
 import { traceRun } from '../events/tracing.ts';
 import { singletonWarning } from '../events/warnings.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { runHoldingNothing } from '../runtime/reentrancy.ts';
-import { Campaign, type CampaignContext, type WorkRecord } from './campaign.ts';
-
-/** Backoff between runs. Another instance may take over in the meantime. */
-const restartBackoff: BackoffRange = { firstMs: 100, maxMs: 10_000 };
+import { Campaign, type CampaignContext, restartBackoff, type WorkRecord } from './campaign.ts';
 
 export interface Worker {
   readonly work: LeaderCallback<unknown>;

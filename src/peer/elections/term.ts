@@ -36,6 +36,8 @@ export class Term {
   finished: Promise<unknown> = Promise.resolve();
   /** Campaigns for this name that are waiting for the work, because it has outlasted its lock. */
   readonly settled: Waiters = new Waiters();
+  /** Whether the application has ended the term, with `resign()` or by releasing the lock. */
+  hasResigned = false;
   readonly #context: PeerContext;
   readonly #kind: CampaignKind;
   readonly #title: string;
@@ -65,7 +67,14 @@ export class Term {
       const job = kind === 'singleton' && { job: lock.name };
       context.warner.warn({ type: 'lost-leadership', message, cause: error, ...job });
     });
-    lock.grant.onReleased = () => this.abort(resignedFrom(lock.name));
+    lock.grant.onReleased = () => this.resign();
+    // A `change` listener has resigned before the term was created.
+    if (lock.grant.state === 'released') this.resign();
+  }
+
+  resign(): void {
+    this.hasResigned = true;
+    this.abort(new DOMException(`Resigned from ${describeNames(this.lock.names)}`, 'AbortError'));
   }
 
   /**
@@ -108,9 +117,4 @@ export class Term {
       'To recover now, restart this process.';
     this.#context.warner.warn({ type: 'ignored-signal', message });
   }
-}
-
-/** Returns the abort reason for a leader that resigns. */
-export function resignedFrom(name: string): DOMException {
-  return new DOMException(`Resigned from ${describeNames([name])}`, 'AbortError');
 }

@@ -257,6 +257,7 @@ export class Calls implements CoreCallHandler {
       resources,
       token,
     }).lock();
+    call.request.onGranted?.(lock);
     if (call.request.isAny) call.giveUp(lock);
     else call.resolve(lock);
   }

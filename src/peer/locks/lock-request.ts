@@ -6,6 +6,7 @@
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Mode, Patience, Resource } from '../../protocol/model/message.ts';
 import { namesMax } from '../../protocol/model/resources.ts';
+import type { Lock } from '../api/lock.ts';
 import { describeNames, describeValue } from '../api/words.ts';
 import { isRecord } from '../codec/shapes.ts';
 import {
@@ -56,6 +57,8 @@ export interface ClaimRequest {
   readonly shownAs?: string;
   /** The value that observers see while the holder is the leader. Set only for elections. */
   readonly value?: string;
+  /** Called at the grant, before any listener hears of the new leader. Set only for elections. */
+  readonly onGranted?: (lock: Lock) => void;
   /** The locks that the caller holds during the call, if any. */
   readonly outer?: readonly HeldByCaller[];
   /** The claims of the `outer` locks. Set only if the core can use them to detect a deadlock. */
