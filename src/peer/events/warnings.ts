@@ -130,16 +130,21 @@ export interface NestedCall {
   readonly outer: string | null;
   /** Whether the call is waiting for the same lock that its caller holds. */
   readonly isOwn: boolean;
+  readonly hasTimeout: boolean;
 }
 
-export function nestedWarning({ wanted, held, inner, outer, isOwn }: NestedCall): PeerWarning {
+export function nestedWarning(call: NestedCall): PeerWarning {
+  const { wanted, held, inner, outer, isOwn, hasTimeout } = call;
   const names = describeNames(held);
+  const alternative = hasTimeout
+    ? 'or check that every caller acquires them in this order'
+    : 'or set a timeout';
   const problem = isOwn
     ? `is waiting inside a callback that already holds ${names}. If the callback awaits this ` +
       "call, the call will fail after one lease period. Use the callback's lock object " +
       `instead of acquiring ${wanted} again.`
     : `is waiting while its caller holds ${names}. Other requests are waiting for ${names}, ` +
-      `so this could cause a deadlock. Release ${names} first, or set a timeout.`;
+      `so this could cause a deadlock. Release ${names} first, ${alternative}.`;
   const message =
     `A call to acquire ${wanted} ${problem} If the code that holds ${names} does not await this ` +
     'call, add { holding: [] } to the options so that the call is not treated as nested. The ' +

@@ -47,7 +47,8 @@ export function watchNested(
     const outer = grant.callSite && describeCallSite(grant.callSite);
     const isOwn = !isAny && nameHeldBy([grant], resources) !== undefined;
     const wanted = describeRequest(request);
-    const warning = nestedWarning({ wanted, held: grant.names, inner, outer, isOwn });
+    const hasTimeout = request.timeoutMs !== Infinity;
+    const warning = nestedWarning({ wanted, held: grant.names, inner, outer, isOwn, hasTimeout });
     warner.warnThrottled(warning, `${inner} ${outer}`);
   };
   const checkAfter = (ms: number, grantCount = call.handler.grantCount): void => {

@@ -231,3 +231,19 @@ describe('callers that take a permit and a lock in opposite orders', () => {
     expect(warnings.flat().filter(({ type }) => type === 'reentrant')).toEqual([]);
   });
 });
+
+test.each([
+  [{}, true],
+  [{ timeout: 30_000 }, false],
+])('with %o, the warning advises a timeout: %s', async (options, isAdvised) => {
+  const { world, a, b } = await meshOfThree();
+  const warnings = warningsOf(a);
+  const pool = a.semaphore('api', 2);
+  await world.run(Promise.all([pool.acquire(), pool.acquire()]));
+  void errorOf(a.withLock('customer', () => pool.request(() => {}, options)));
+  await world.advance(1);
+  void errorOf(b.acquire('customer'));
+  await world.advance(2_000);
+  expect(warnings).toMatchObject([{ type: 'reentrant' }]);
+  expect(warnings[0]?.message.includes('set a timeout')).toBe(isAdvised);
+});
