@@ -135,7 +135,11 @@ export class Claims {
       this.refreshes.nextDueAt(),
     );
     const beginsAt = this.#batched.nextAt();
-    return Math.min(waitsUntil, beginsAt, this.#cache.nextAt(), this.deadlocks.nextDueAt());
+    // A standalone peer's cache blocks nobody, so it must not keep the process alive. The next
+    // input expires it.
+    const { options, voters } = this.#context;
+    const expiresAt = options.members || voters.all.length > 1 ? this.#cache.nextAt() : Infinity;
+    return Math.min(waitsUntil, beginsAt, expiresAt, this.deadlocks.nextDueAt());
   }
 
   acquire(request: Acquire): void {

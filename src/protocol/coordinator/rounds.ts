@@ -221,9 +221,15 @@ export class Rounds {
     const { number } = round;
     const { indexes } = round.voters;
     const token = isCommitted(round) ? round.token : null;
+    const setsLossAt =
+      round.phase.state === 'committed' && round.phase.maxHoldUntil === this.lossAt;
     round.phase = ended;
     this.#byNumber.delete(number);
     this.leases.onEnded(round);
+    // The deadline of a released lock must not keep a standalone process alive.
+    if (setsLossAt && round.maxHoldMs !== Infinity && this.lossAt > this.#context.at.lease) {
+      this.#resetLossAt(this.#byNumber.size > 0 ? this.leases.limits() : none);
+    }
     if (this.#overloaded.size > 0) this.#overloaded.delete(round);
     this.unanswered.delete(number);
     if (this.endings.awaited.size > 0) {
@@ -478,9 +484,13 @@ export class Rounds {
     }
     const holds = this.#maxHolds;
     for (let due = holds.takeDue(lease); due; due = holds.takeDue(lease)) lost.add(due);
-    const coming = this.#byNumber.size > lost.size ? limits.filter((limit) => limit > lease) : none;
-    this.lossAt = Math.min(holds.nextAt(), ...coming);
+    this.#resetLossAt(this.#byNumber.size > lost.size ? limits : none);
     return lost;
+  }
+
+  #resetLossAt(limits: readonly number[]): void {
+    const coming = limits.filter((limit) => limit > this.#context.at.lease);
+    this.lossAt = Math.min(this.#maxHolds.nextAt(), ...coming);
   }
 
   #scheduleLoss(round: Round): void {
