@@ -122,6 +122,14 @@ export function equalAhead(claim: Claim): Claim | undefined {
   return ahead && areEqual(ahead.resources, claim.resources) ? ahead : undefined;
 }
 
+/** Checks whether any of the claim's names has more than `count` local claims. */
+export function hasLongerQueue(claim: Claim, count: number): boolean {
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    if (queueOf(place).size > count) return true;
+  }
+  return false;
+}
+
 /** Checks whether a held claim conflicts with a waiting claim that is not its follower. */
 export function hasConflictingWaiter(held: Claim): boolean {
   for (let place = held.place; place !== null; place = place.sibling) {

@@ -25,6 +25,7 @@ import {
   ClaimQueues,
   equalAhead,
   hasConflictingWaiter,
+  hasLongerQueue,
   hasWaiterAhead,
   inQueueOrder,
   nextInLine,
@@ -48,6 +49,9 @@ export interface ClaimsSnapshot {
 }
 
 type WaitFailure = Extract<Failure, { standing: unknown }>['reason'];
+
+/** Number of peers whose cached locks must fit into a voter's queue for one name (rule 8.2). */
+const cachingPeersMax = 100;
 
 const noClaims: readonly ClaimId[] = [];
 
@@ -372,6 +376,9 @@ export class Claims {
     const passesOn = (next && isBatched(next)) || this.#canPassOn(claim);
     if (claim.state !== 'held' || !passesOn) return this.end(claim);
     if (next === undefined) {
+      // Voters count cached locks toward `waitersMax`, and many can share a name (rule 8.2).
+      const { waitersMax } = this.#context.options.limits;
+      if (hasLongerQueue(claim, Math.ceil(waitersMax / cachingPeersMax))) return this.end(claim);
       claim.state = 'cached';
       claim.deadline = later(this.#context.at.now, claim.lingerMs);
       this.#queues.rank(claim);

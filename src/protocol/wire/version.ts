@@ -30,8 +30,9 @@ export const protocolVersions: VersionRange = Object.freeze({ min: 2, max: 3 });
  *   that is resubmitted after failing with a minority of votes waits for a quorum (rule 13.15).
  * - 5: a voter casts no first vote behind a different process's round (rule 4.12), and removes a
  *   disconnected peer's unranked entries (rule 6.9).
+ * - 6: few cached locks share a name (rule 8.2), and many waiters take turns to probe (rule 9.1).
  */
-export const coreVersion = 5;
+export const coreVersion = 6;
 
 /** Returns the highest version in both ranges, or `undefined` if they do not overlap. */
 export function commonVersion(ours: VersionRange, theirs: VersionRange): number | undefined {

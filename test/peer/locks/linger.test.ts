@@ -86,3 +86,11 @@ describe('a cached lock', () => {
     expect(await waitFor({})).toBeGreaterThan(token + 2);
   });
 });
+
+test('idle cached locks that share a name overload no voter', async () => {
+  const { world, peers } = await meshOfThree({ linger: 60_000, limits: { waitersMax: 20 } });
+  for (let row = 0; row < 30; row++) {
+    const names = [`row:${row}`, { name: 'schema', mode: 'shared' }] as const;
+    expect(await world.run(peers[row % 3].withLock(names, () => row))).toBe(row);
+  }
+});
