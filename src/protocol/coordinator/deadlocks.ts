@@ -15,6 +15,7 @@ import type { Acquire } from '../model/input.ts';
 import type { Chase, Hop, ProbePath } from '../model/message.ts';
 import { hopNamesMax, hopsMax, isExclusive } from '../model/resources.ts';
 import { type Claim, isWaiting, roundOf } from './claim.ts';
+import { hasWaiterAhead } from './claim-queues.ts';
 import type { NodeContext } from './node-context.ts';
 import { isDropped } from './round.ts';
 
@@ -24,6 +25,9 @@ import { isDropped } from './round.ts';
  */
 const fanOutMax = 16;
 
+/** Approximate number of probes per interval from claims that wait behind other local claims. */
+const probesMax = 128;
+
 /** Maximum number of forwarded probes that this peer remembers. */
 const forwardedMax = 1_000;
 
@@ -32,6 +36,8 @@ export class Deadlocks {
   readonly #isHeld: (claim: ClaimId) => boolean;
   /** The waiting claims, keyed by each lock that their callers hold. */
   readonly #byHeld = new Table<ClaimId, Set<Claim>>();
+  /** The same claims, with the number of intervals in which each could have probed. */
+  readonly #intervals = new Map<Claim, number>();
   readonly #due = new Deadlines<Claim>(isWaiting);
   /** The latest attempt forwarded for each pair of origin and claim. */
   readonly #forwarded = new Table<string, number>();
@@ -56,6 +62,7 @@ export class Deadlocks {
 
   add(claim: Claim): void {
     if (claim.holding.length === 0) return;
+    this.#intervals.set(claim, 0);
     for (const held of claim.holding) {
       this.#byHeld.set(held, (this.#byHeld.get(held) ?? new Set<Claim>()).add(claim));
     }
@@ -63,6 +70,8 @@ export class Deadlocks {
   }
 
   remove(claim: Claim): void {
+    if (claim.holding.length === 0) return;
+    this.#intervals.delete(claim);
     for (const held of claim.holding) {
       const waiting = this.#byHeld.get(held);
       if (waiting?.delete(claim) && waiting.size === 0) this.#byHeld.delete(held);
@@ -75,11 +84,23 @@ export class Deadlocks {
     for (let claim = this.#due.takeDue(now); claim; claim = this.#due.takeDue(now)) {
       claim.probeAt = later(now, this.#context.options.deadlockProbeMs);
       this.#due.add(claim.probeAt, claim);
-      if (claim.round === null || !claim.holding.some(this.#isHeld)) continue;
+      if (claim.round === null || !claim.holding.some(this.#isHeld) || !this.#takeTurn(claim))
+        continue;
       const { ticket } = claim.round;
       const attempt = claim.nextAttempt++;
       this.#probe(claim, { origin: this.#idOf(claim), ticket, attempt, path: [], passed: 0 });
     }
+  }
+
+  /**
+   * Returns whether a claim probes in this interval. A probe searches the claims ahead, so those of
+   * a long queue would use all the CPU time. They take turns, except for the first (rule 9.1).
+   */
+  #takeTurn(claim: Claim): boolean {
+    const interval = this.#intervals.get(claim) ?? 0;
+    this.#intervals.set(claim, interval + 1);
+    const period = Math.ceil(this.#intervals.size / probesMax);
+    return (claim.number + interval) % period === 0 || !hasWaiterAhead(claim);
   }
 
   /**

@@ -300,3 +300,17 @@ test('finds a cycle between members that reach only one voter in common', async 
   const younger = errorOf(n.acquire('x', { holding: [y] }));
   expect(await world.run(younger, 3_000)).toMatchObject({ code: 'ERR_DEADLOCK' });
 });
+
+test.each([
+  ['first', 0, 1_100],
+  ['last', 999, 8_100],
+])('a deadlock is detected if the %s of 1,000 nested waiters is in it', async (_, place, ms) => {
+  const { world, a, b, x, y } = await twoHolders();
+  const job = await world.run(a.acquire('job'));
+  void errorOf(b.acquire('x', { holding: [y] }));
+  await world.advance(10);
+  const calls = Array.from({ length: 1_000 }, (_, id) => {
+    return errorOf(a.acquire(['y', `row:${id}`], { holding: [id === place ? x : job] }));
+  });
+  expect(await world.run(calls[place], ms)).toBeInstanceOf(DeadlockError);
+});
