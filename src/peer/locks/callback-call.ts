@@ -19,7 +19,7 @@ export async function callWithLock<T>(calls: Calls, call: CallbackCall<T>): Prom
   const { callback, claim, holding, ifBusy } = call;
   const request = calls.scope.withHolding(claim, holding);
   const batch = calls.turns.joinBatch();
-  const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined));
+  const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined, true));
   if (lock === null) return await calls.turns.run(batch, () => ifBusy?.() as T);
   return await calls.scope.runAndRelease(lock, callback, call);
 }

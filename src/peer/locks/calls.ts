@@ -12,7 +12,7 @@ import { Table } from '../../protocol/collections/table.ts';
 import { type ClaimId, claimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Failure, WaitReport } from '../../protocol/model/output.ts';
-import { type LockmeshError, LockStolenError } from '../api/errors.ts';
+import type { LockmeshError } from '../api/errors.ts';
 import type { AcquireTrace } from '../api/events.ts';
 import type { AcquireAnyOptions, AcquireOptions } from '../api/lock.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
@@ -117,13 +117,19 @@ export class Calls implements CoreCallHandler {
     return Boolean(request?.hasWaited || request?.outer?.length || this.scope.around().length);
   }
 
-  /** Obtains a lock for a validated request, with metrics and tracing. Every call passes here. */
-  obtain(request: ClaimRequest): Promise<HeldLock>;
-  obtain(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null>;
-  obtain(request: ClaimRequest, nullIfBusy = false): Promise<HeldLock | null> {
+  /**
+   * Obtains a lock for a validated request, with metrics and tracing. Every call passes here.
+   *
+   * @param hasCallback whether the lock is for `runAndRelease`, which waits for a turn by itself
+   */
+  obtain(request: ClaimRequest, nullIfBusy?: false, hasCallback?: true): Promise<HeldLock>;
+  obtain(request: ClaimRequest, nullIfBusy: boolean, hasCallback?: true): Promise<HeldLock | null>;
+  obtain(request: ClaimRequest, nullIfBusy = false, hasCallback = false): Promise<HeldLock | null> {
     const { meter } = this.#context.runtime;
-    if (meter === undefined && !isTraced(acquiring)) return this.#awaitOutcome(request, nullIfBusy);
-    const answer = () => this.#awaitOutcome(request, nullIfBusy);
+    if (meter === undefined && !isTraced(acquiring)) {
+      return this.#awaitOutcome(request, nullIfBusy, hasCallback);
+    }
+    const answer = () => this.#awaitOutcome(request, nullIfBusy, hasCallback);
     // A call that makes several claims in sequence is measured only once.
     const isMeasured = meter !== undefined && !request.hasWaited && !request.isBackground;
     const call = isMeasured ? () => meter.measure(answer) : answer;
@@ -134,14 +140,18 @@ export class Calls implements CoreCallHandler {
   }
 
   /** Awaits the outcome. Errors are created after an `await`, so their stack shows the caller. */
-  async #awaitOutcome(request: ClaimRequest, nullIfBusy: boolean): Promise<HeldLock | null> {
+  async #awaitOutcome(
+    request: ClaimRequest,
+    nullIfBusy: boolean,
+    hasCallback: boolean,
+  ): Promise<HeldLock | null> {
     const { core, lifecycle, mesh, runtime } = this.#context;
     const isAllowed = this.admits(request);
     // Only the simulator pauses here, to explore different call orders.
     const pause = runtime.watcher?.onAsk?.({ isRefused: !isAllowed });
     if (pause !== undefined) await pause;
     const batch = this.turns.joinBatch();
-    let answer: Outcome;
+    let answer: Outcome | undefined;
     let turn: Promise<void> | null = null;
     try {
       if (!isAllowed) throw lifecycle.closedError(`Cannot acquire ${describeRequest(request)}`);
@@ -150,14 +160,16 @@ export class Calls implements CoreCallHandler {
       const { announced } = core.driver;
       if (announced !== null) await announced;
     } finally {
-      // Any outcome may need no I/O, so a loop of calls must yield here (rule 6.11). Follow-up
-      // claims, elections and schedules are paced where their work starts.
-      if (!request.hasWaited && !request.isBackground) turn = this.turns.admit(batch);
+      // Any outcome may need no I/O, so a loop of calls must yield here, unless it will do so where
+      // its work starts (rule 6.11).
+      const leadsToWork = hasCallback ? answer instanceof HeldLock : request.isBackground;
+      if (!leadsToWork && !request.hasWaited) turn = this.turns.admit(batch);
       if (turn !== null) await turn;
     }
     const outcome = unlessAborted(request, answer);
     if (outcome instanceof HeldLock) {
-      if (turn !== null) throwIfEndedInQueue(outcome);
+      // The lock may have ended during that wait. A job checks it anyway, and then tries again.
+      if (turn !== null && !outcome.grant.isJobLock) outcome.throwIfLost();
       outcome.grant.batch = batch;
       this.lockCount += 1;
       return outcome;
@@ -390,16 +402,6 @@ export function unlessAborted<T>({ signal }: ClaimRequest, outcome: T): T {
   if (signal?.aborted !== true) return outcome;
   if (outcome instanceof HeldLock) void outcome.release();
   throw signal.reason;
-}
-
-/**
- * Throws if a lock has ended while its caller waited for a turn, because the caller of `acquire`
- * would not check. A job acquires its lock again, and a stolen Web Lock still runs its callback.
- */
-function throwIfEndedInQueue(lock: HeldLock): void {
-  if (!lock.grant.expectsWaiters && !(lock.grant.state instanceof LockStolenError)) {
-    lock.throwIfLost();
-  }
 }
 
 /** Wraps `resolve` so that the granted lock records where it was requested. */

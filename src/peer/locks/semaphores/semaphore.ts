@@ -57,7 +57,7 @@ export class MeshSemaphore implements Semaphore {
     return unawaited(async (): Promise<Awaited<T>> => {
       const { options, callback } = permitCallOf<T>(first, second);
       const claim = this.#claimOf(options);
-      const lock = await this.#calls.obtain(claim);
+      const lock = await this.#calls.obtain(claim, false, true);
       return await scope.runAndRelease(lock, () => callback(permitOf(lock)), { claim, callSite });
     });
   };
