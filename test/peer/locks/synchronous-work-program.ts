@@ -1,7 +1,7 @@
 /** An instance whose callbacks do brief synchronous work, as with SQLite. */
 
 import assert from 'node:assert/strict';
-import { createPeer, type Peer } from '../../../src/peer/index.ts';
+import { createPeer, type Lock, type Peer } from '../../../src/peer/index.ts';
 import { takeOrders } from '../../support/parent.ts';
 
 type Work = (lock?: { readonly throwIfLost?: () => void } | null) => void;
@@ -20,6 +20,8 @@ export interface InstanceOrders {
   /** Takes a lock that the batches do not use. */
   hold(): Promise<void>;
   run(batch: Batch): Promise<{ order: number[]; perTurnMax: number; errors: string[] }>;
+  /** Calls a job for each ID, and returns those that ran here. `end` follows the first slice. */
+  runJobs(ids: string[], end?: 'exit' | 'throw'): Promise<string[]>;
   /** Returns the locks that were lost since the last call. */
   losses(): string[];
   close(): Promise<void>;
@@ -106,6 +108,22 @@ const orders: InstanceOrders = {
     else for (const id of ids) await start(id);
     clearInterval(timer);
     return result;
+  },
+  async runJobs(ids, end) {
+    const started: string[] = [];
+    const work = ({ name }: Lock): void => {
+      started.push(name);
+      Atomics.wait(cell, 0, 0, end ? 30 : 0);
+      if (end === undefined || started.length > 1) return;
+      setImmediate(() => {
+        process.send?.([{ type: 'started', started }]);
+        if (end === 'exit') process.exit(1);
+        throw new Error('An expected crash');
+      });
+    };
+    const job = peer.singleton('message', work, { per: 'fire', remember: 60_000 });
+    await Promise.all(ids.map((id) => job(id)));
+    return started;
   },
   losses: () => losses.splice(0),
   close: () => peer.close(),

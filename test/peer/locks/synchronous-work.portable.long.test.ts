@@ -85,3 +85,22 @@ describe.each(['voter', 'member'])('on the only %s', (role) => {
   test('a burst that outlasts the lease costs no process a lock', () =>
     expectSuccess({ call: 'withLock', shape: 'burst', count: 150, workMs }));
 });
+
+test.each(['exit', 'throw'] as const)(
+  'a batch of jobs loses none if the process ends with %s',
+  async (end) => {
+    const ids = Array.from({ length: 10 }, (_, id) => `${end} ${id}`);
+    let before: string[] = [];
+    await new Promise((fail) => {
+      const hear = ({ started }) => {
+        before = started;
+      };
+      const options = { name: end, setup: { discover, lease }, patienceMs: 50_000, hear, fail };
+      const exiting = new Child<InstanceOrders, { started: string[] }>(program, options);
+      void exiting.tell('role').then(() => exiting.post('runJobs', ids, end));
+    });
+    const after = await instances.voter.tell('runJobs', ids);
+    expect(before.length).toBeLessThan(ids.length);
+    expect([...before, ...after].sort()).toEqual(ids.map((id) => `message@${id}`));
+  },
+);

@@ -31,6 +31,8 @@ const waitLeases = 1.25;
 /** What a call needs if it wins. `onRun` starts the work. */
 interface Runner {
   readonly locks: RunLocks;
+  /** For each recorded run that waits for a later turn, a function that undoes its record. */
+  readonly unstarted: Set<() => void>;
   onRun(run: Run): void;
 }
 
@@ -38,12 +40,14 @@ export class Decision {
   readonly #context: JobContext;
   readonly #locks: RunLocks;
   readonly #call: JobCall;
+  readonly #unstarted: Runner['unstarted'];
   readonly #onRun: (run: Run) => void;
 
-  constructor(context: JobContext, call: JobCall, { locks, onRun }: Runner) {
+  constructor(context: JobContext, call: JobCall, { locks, onRun, unstarted }: Runner) {
     this.#context = context;
     this.#locks = locks;
     this.#call = call;
+    this.#unstarted = unstarted;
     this.#onRun = onRun;
   }
 
@@ -206,7 +210,10 @@ export class Decision {
     };
     // The responses to many writes arrive together (rule 6.11).
     if (calls.turns.admits(call.batch)) return start();
+    const undo = (): void => records.send(lock, call.recordName, call.contentForUndo(read.record));
+    if (taken?.main && !call.hasOwnRun(read.record)) this.#unstarted.add(undo);
     return await calls.turns.defer(call.batch, () => {
+      this.#unstarted.delete(undo);
       // `remember` counts from the write, and must not be used up before the work starts.
       const isKeptBriefly = call.occurrence.kind === 'text' && lock.held;
       if (isKeptBriefly) records.send(lock, call.recordName, content);

@@ -67,6 +67,7 @@ export class Singletons {
   readonly #tallies = new Table<string, CallTally>();
   /** This peer's latest undecided call for each record name. */
   readonly #latest = new Map<string, Promise<Decided>>();
+  readonly #unstarted = new Set<() => void>();
   /** The record names in the current burst, and a promise that resolves when its wait is over. */
   #burst: { readonly names: string[]; readonly end: Promise<void> } | null = null;
 
@@ -120,6 +121,12 @@ export class Singletons {
     return this.context.calls.drain.include(this.#decide(of, onRun));
   }
 
+  /** Lets other calls run the occurrences that this process has recorded, but will never start. */
+  onExit(): void {
+    for (const undo of this.#unstarted) undo();
+    this.#unstarted.clear();
+  }
+
   async #decide(of: JobOccurrence, onRun: (run: Run) => void): Promise<Run | null> {
     const { calls, runtime, warner } = this.context;
     const { occurrence, job } = of;
@@ -128,7 +135,11 @@ export class Singletons {
         warner.warnThrottled(futureWarning(job.name, occurrence), job.name);
     }
     const call = createCall(this.context, of, this.#useTally(job.name));
-    const decision = new Decision(this.context, call, { locks: this.#locks, onRun });
+    const decision = new Decision(this.context, call, {
+      locks: this.#locks,
+      onRun,
+      unstarted: this.#unstarted,
+    });
     const isAdmitted = calls.admits();
     const turn = isAdmitted ? this.#queue(call) : undefined;
     const attempt = turn ? decision.attemptAfter(turn) : decision.attempt(false);
