@@ -1,11 +1,12 @@
 /**
- * Acquires a lock, runs a callback and releases the lock. `peer.withLock` and `locks.request` both
- * use this, after they have validated their arguments.
+ * Acquires a lock, runs a callback and releases the lock. `peer.withLock`, `locks.request` and
+ * semaphores use this, after they have validated their arguments.
  */
 
 import type { Lock } from '../api/lock.ts';
 import type { RunCall } from './callback-scope.ts';
 import { type Calls, unlessAborted } from './calls.ts';
+import { isMaxHoldExpiry } from './failures.ts';
 
 export interface CallbackCall<T> extends RunCall {
   /** The caller's `holding` option, not yet validated. */
@@ -17,9 +18,17 @@ export interface CallbackCall<T> extends RunCall {
 
 export async function callWithLock<T>(calls: Calls, call: CallbackCall<T>): Promise<Awaited<T>> {
   const { callback, claim, holding, ifBusy } = call;
-  const request = calls.scope.withHolding(claim, holding);
   const batch = calls.turns.joinBatch();
-  const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined, true));
-  if (lock === null) return await calls.turns.run(batch, () => ifBusy?.() as T);
-  return await calls.scope.runAndRelease(lock, callback, call);
+  for (let request = calls.scope.withHolding(claim, holding); ; ) {
+    const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined, true));
+    if (lock === null) return await calls.turns.run(batch, () => ifBusy?.() as T);
+    const mayExpireInQueue = claim.maxHoldMs !== Infinity && !calls.turns.admits(lock.grant.batch);
+    try {
+      return await calls.scope.runAndRelease(lock, callback, call);
+    } catch (error) {
+      // Other code has used up `maxHold` while the callback waited for a turn (rule 6.11).
+      if (!mayExpireInQueue || lock.grant.hasHadWork || !isMaxHoldExpiry(error)) throw error;
+      request = { ...request, hasWaited: true };
+    }
+  }
 }

@@ -122,7 +122,7 @@ export class Calls implements CoreCallHandler {
    *
    * @param hasCallback whether the lock is for `runAndRelease`, which waits for a turn by itself
    */
-  obtain(request: ClaimRequest, nullIfBusy?: false, hasCallback?: true): Promise<HeldLock>;
+  obtain(request: ClaimRequest): Promise<HeldLock>;
   obtain(request: ClaimRequest, nullIfBusy: boolean, hasCallback?: true): Promise<HeldLock | null>;
   obtain(request: ClaimRequest, nullIfBusy = false, hasCallback = false): Promise<HeldLock | null> {
     const { meter } = this.#context.runtime;

@@ -174,6 +174,7 @@ export class Grant implements HeldByCaller {
    * after the lock is lost or released.
    */
   workCount = 0;
+  hasHadWork = false;
   /** Both controllers are created lazily, because creating one is slower than acquiring a lock. */
   controller: AbortController | undefined;
   contended: AbortController | undefined;
@@ -231,6 +232,7 @@ export class Grant implements HeldByCaller {
 
   beginWork(): void {
     this.workCount += 1;
+    this.hasHadWork = true;
   }
 
   endWork(): void {

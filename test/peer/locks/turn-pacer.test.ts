@@ -107,6 +107,29 @@ describe('a callback that waits for a later turn', () => {
     });
   });
 
+  test.each([
+    ['withLock', (peer: Peer, id: string, work) => peer.withLock(id, work, { maxHold: 100 })],
+    [
+      'a permit',
+      (peer: Peer, id: string, work) => peer.semaphore(id, 2).request(work, { maxHold: 100 }),
+    ],
+  ])('gets %s again if the wait has used up its maxHold', async (_, call) => {
+    const { world, peer } = await onePeer({}, paced);
+    const { results, started } = await startBatch(world, (id, work) => call(peer, id, work));
+    world.stall(150);
+    await stepUntil(world, () => started.length === ids.length);
+    expect(await results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
+    expect(started).toEqual(ids);
+  });
+
+  test('does not run again if it exceeds its maxHold by itself', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const { started, work } = slowWork(world, 150);
+    const calls = ids.map((id) => errorOf(peer.withLock(id, work(id), { maxHold: 100 })));
+    expect(await Promise.all(calls)).toMatchObject(ids.map(() => ({ reason: 'max-hold' })));
+    expect(started).toEqual(ids);
+  });
+
   test('runs during a drain', async () => {
     const { world, peer } = await onePeer({}, paced);
     const { results, started } = await startBatch(world, (id, work) => peer.withLock(id, work));

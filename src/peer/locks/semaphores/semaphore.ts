@@ -5,14 +5,14 @@
  */
 
 import { nameBytesMax } from '../../../protocol/model/resources.ts';
+import type { Lock } from '../../api/lock.ts';
 import type { Permit, PermitOptions, Semaphore, TryPermitOptions } from '../../api/semaphore.ts';
 import { isRecord } from '../../codec/shapes.ts';
 import { unawaited } from '../../events/unawaited.ts';
 import { callbackOf, nameOf, requireWork, throwInvalid } from '../../options/checks.ts';
+import { callWithLock } from '../callback-call.ts';
 import type { Calls } from '../calls.ts';
-import type { HeldLock } from '../held-lock.ts';
 import {
-  type ClaimRequest,
   permitRequestOf,
   type SemaphoreShape,
   slotOf,
@@ -48,17 +48,22 @@ export class MeshSemaphore implements Semaphore {
   }
 
   readonly acquire = async (options?: PermitOptions): Promise<Permit> => {
-    return permitOf(await this.#calls.obtain(this.#claimOf(options)));
+    const claim = permitRequestOf(this.#shape, options);
+    return permitOf(
+      await this.#calls.obtain(this.#calls.scope.withHolding(claim, options?.holding)),
+    );
   };
 
   readonly request = <T>(first: unknown, second?: unknown): Promise<Awaited<T>> => {
-    const { scope } = this.#calls;
-    const callSite = scope.sampleCallSite();
-    return unawaited(async (): Promise<Awaited<T>> => {
+    const callSite = this.#calls.scope.sampleCallSite();
+    return unawaited(() => {
       const { options, callback } = permitCallOf<T>(first, second);
-      const claim = this.#claimOf(options);
-      const lock = await this.#calls.obtain(claim, false, true);
-      return await scope.runAndRelease(lock, () => callback(permitOf(lock)), { claim, callSite });
+      return callWithLock(this.#calls, {
+        claim: permitRequestOf(this.#shape, options),
+        holding: (options as PermitOptions | undefined)?.holding,
+        callback: (lock) => callback(permitOf(lock)),
+        callSite,
+      });
     });
   };
 
@@ -66,12 +71,6 @@ export class MeshSemaphore implements Semaphore {
     const lock = await this.#calls.obtain(tryPermitRequestOf(this.#shape, options), true);
     return lock === null ? null : permitOf(lock);
   };
-
-  #claimOf(options: unknown): ClaimRequest {
-    const request = permitRequestOf(this.#shape, options);
-    const { holding } = (options ?? {}) as PermitOptions;
-    return this.#calls.scope.withHolding(request, holding);
-  }
 }
 
 /** Reads the arguments of `request`, whose options may come after or before the callback. */
@@ -84,8 +83,8 @@ export function permitCallOf<T>(
   return isCallbackFirst ? callbackOf(second, first) : callbackOf(first, second);
 }
 
-function permitOf(lock: HeldLock): Permit {
-  const permit = lock as HeldLock & { slot: number };
+function permitOf(lock: Lock): Permit {
+  const permit = lock as Lock & { slot: number };
   permit.slot = slotOf(lock.name);
   return permit;
 }
