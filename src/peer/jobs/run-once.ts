@@ -17,6 +17,7 @@ import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import { isMaxHoldExpiry } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import { type ClaimRequest, maxHoldOf } from '../locks/lock-request.ts';
+import { throwIfCanceled } from '../locks/turn-pacer.ts';
 import { lockName, msOf, nameOf, optionsOf, requireWork, signalOf } from '../options/checks.ts';
 import { wait } from '../runtime/wait.ts';
 import {
@@ -227,13 +228,14 @@ export class RunOnce {
         fullResult?.token === record.token ? fullResult.share : () => decodeResult(record.value);
       return { share, endedAt: call.start.at - ageMs, keepMs: record.keepMs };
     }
+    call.signal?.throwIfAborted();
     const work = (): unknown => {
       call.lock = lock;
       return call.work(lock);
     };
     // The responses to many reads arrive together (rule 6.11).
     const value = await calls.turns.run(lock.grant.batch, () => {
-      call.signal?.throwIfAborted();
+      throwIfCanceled(call.signal);
       return calls.scope.run(lock, work);
     });
     // Add 1 µs, so that a call made at this same clock reading counts as earlier than `endedAt`.

@@ -15,7 +15,7 @@ import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
-import type { TurnPacer } from './turn-pacer.ts';
+import { type TurnPacer, throwIfCanceled } from './turn-pacer.ts';
 
 /** Maximum call sites captured per second. Each adds about a quarter to the cost of a lock. */
 const sampledMax = 1_000;
@@ -70,7 +70,7 @@ export class CallbackScope {
     try {
       // Earlier callbacks of the batch may have used up the turn since the grant (rule 6.11).
       return await this.#turns.run(lock.grant.batch, () => {
-        call.claim.signal?.throwIfAborted();
+        throwIfCanceled(call.claim.signal);
         return this.run(lock, callback, call);
       });
     } finally {

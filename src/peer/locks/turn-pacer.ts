@@ -140,3 +140,11 @@ export class TurnPacer {
     if (this.#queues.size > 0) this.#scheduleSlice();
   }
 }
+
+/**
+ * Throws if a caller has canceled its call while it was queued. Like the `timeout` option,
+ * `AbortSignal.timeout()` limits only the wait for the lock, which is over by then.
+ */
+export function throwIfCanceled(signal: AbortSignal | undefined): void {
+  if (signal?.aborted && signal.reason?.name !== 'TimeoutError') throw signal.reason;
+}

@@ -130,6 +130,16 @@ describe('a callback that waits for a later turn', () => {
     expect(started).toEqual(ids);
   });
 
+  test('starts although a timeout signal has aborted since its grant', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const timeout = new AbortController();
+    const { signal } = timeout;
+    const batch = await startBatch(world, (id, work) => peer.withLock(id, work, { signal }));
+    timeout.abort(new DOMException('Timed out', 'TimeoutError'));
+    await stepUntil(world, () => batch.started.length === ids.length);
+    expect(await batch.results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
+  });
+
   test('runs during a drain', async () => {
     const { world, peer } = await onePeer({}, paced);
     const { results, started } = await startBatch(world, (id, work) => peer.withLock(id, work));
