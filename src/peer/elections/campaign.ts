@@ -174,8 +174,7 @@ export class Campaign {
     working.set(lock.name, terms.add(term));
     let thrown: SettledWork['thrown'] | undefined;
     try {
-      if (signal.aborted) return abortedOutcome(term);
-      // Many elections can be won together (rule 6.11).
+      // Many elections can be won together, or one many times in a row (rule 6.11).
       const value = await calls.turns.run(lock.grant.batch, () => {
         lock.grant.endIfExpired();
         signal.throwIfAborted();

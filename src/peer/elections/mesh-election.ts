@@ -94,7 +94,10 @@ export class MeshElection extends CheckedEmitter implements Election {
   async resign(): Promise<void> {
     const campaign = this.#campaign;
     const ended = campaign?.resign();
-    if (campaign?.isWithin !== true) await ended;
+    if (campaign?.isWithin === true) return;
+    await ended;
+    const turn = this.#context.calls.turns.admit();
+    if (turn !== null) await turn;
   }
 
   async close(): Promise<void> {

@@ -115,8 +115,7 @@ export class RunOnce {
     const call = this.#callOf(name, work, options);
     const { lifecycle, calls, records } = this.#context;
     const { recordName, request, signal, start } = call;
-    signal?.throwIfAborted();
-    let kept = calls.admits(request) ? cachedResultFor(call, start) : null;
+    let kept = calls.admits(request) && !signal?.aborted ? cachedResultFor(call, start) : null;
     const answer = kept === null ? null : this.#confirm(recordName, start);
     if (answer !== null) {
       // Keep a drain waiting until this call makes its claim, immediately after `answer`.
@@ -126,13 +125,11 @@ export class RunOnce {
       const isServed = lifecycle.state === 'open' || lifecycle.state === 'draining';
       kept = isServed ? cachedResultFor(call, records.start(recordName)) : null;
     }
+    // These outcomes need no I/O, so a loop of calls must yield here (rule 6.11).
+    const turn = kept !== null || signal?.aborted ? calls.turns.admit() : null;
+    if (turn !== null) await turn;
     signal?.throwIfAborted();
-    if (kept !== null) {
-      // A kept result needs no I/O, so a loop of calls must yield here (rule 6.11).
-      const turn = calls.turns.admit();
-      if (turn !== null) await turn;
-      return decodeResult(kept);
-    }
+    if (kept !== null) return decodeResult(kept);
     // A caller that holds locks needs its own claim, for deadlock detection (protocol section 9).
     const needsOwnClaim = lifecycle.state !== 'open' || request.holding?.length;
     const { share, value } = await (needsOwnClaim ? this.#lead(call) : this.#join(call));

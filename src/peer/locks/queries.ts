@@ -33,13 +33,16 @@ export class Queries {
 
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
     const { name, scope = this.#context.options.queryScope } = queryOptionsOf(options);
-    // A query may need no I/O, so a loop that polls must yield here (rule 6.11).
-    const turn = this.#calls.turns.admit();
-    if (turn !== null) await turn;
-    if (scope === 'local') return this.#local(name);
     const { lifecycle } = this.#context;
-    if (lifecycle.state !== 'open') throw lifecycle.closedError('Cannot query');
-    return this.#snapshotOf(await this.#enqueue(name), name);
+    try {
+      if (scope === 'local') return this.#local(name);
+      if (lifecycle.state !== 'open') throw lifecycle.closedError('Cannot query');
+      return this.#snapshotOf(await this.#enqueue(name), name);
+    } finally {
+      // A query may need no I/O, so a loop that polls must yield here (rule 6.11).
+      const turn = this.#calls.turns.admit();
+      if (turn !== null) await turn;
+    }
   }
 
   onReply(reply: Looked): void {

@@ -86,3 +86,20 @@ describe('the only candidate', () => {
     await expect(run).rejects.toMatchObject({ name: 'AbortError' });
   });
 });
+
+test('the event loop turns between the terms of a slow listener that resigns', async () => {
+  const { world, peer } = await onePeer({}, { isPaced: true });
+  const election = peer.elect('chief');
+  let terms = 0;
+  election.on('change', (leader) => {
+    if (leader === null || ++terms > 5) return;
+    world.stall(1_010);
+    void election.resign();
+  });
+  await world.step();
+  const run = election.run(() => 'worked');
+  for (let microtasks = 0; microtasks < 200; microtasks++) await null;
+  expect(terms).toBeLessThan(4);
+  await world.settle();
+  expect(await run).toBe('worked');
+});

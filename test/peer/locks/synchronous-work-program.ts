@@ -67,6 +67,14 @@ const calls: Record<string, (peer: Peer, name: string, work: Work) => Promise<un
   'a kept result': (peer, _, work) => {
     return peer.runOnce('kept', () => 1, { keep: 60_000 }).then(() => work());
   },
+  'runOnce with an aborted signal': (peer, name, work) => {
+    return peer.runOnce(name, () => 1, { signal: AbortSignal.abort() }).catch(() => work());
+  },
+  resign: async (peer, name, work) => {
+    await using election = peer.elect(name);
+    await election.resign();
+    work();
+  },
   query: (peer, _, work) => peer.query({ scope: 'local' }).then(() => work()),
   ready: (peer, _, work) => peer.ready().then(() => work()),
 };

@@ -38,6 +38,8 @@ const withoutCallbacks = [
   'tryAcquire on a busy lock',
   'acquire with an aborted signal',
   'a kept result',
+  'runOnce with an aborted signal',
+  'resign',
   'query',
   'ready',
 ] as const;
