@@ -122,12 +122,15 @@ export function equalAhead(claim: Claim): Claim | undefined {
   return ahead && areEqual(ahead.resources, claim.resources) ? ahead : undefined;
 }
 
-/** Checks whether any of the claim's names has more than `count` local claims. */
-export function hasLongerQueue(claim: Claim, count: number): boolean {
+/** Returns the oldest cached claim on one of the claim's names, if that name has over `count`. */
+export function excessCached(claim: Claim, count: number): Claim | undefined {
   for (let place = claim.place; place !== null; place = place.sibling) {
-    if (queueOf(place).size > count) return true;
+    if (queueOf(place).size <= count) continue;
+    let other = queueOf(place).first;
+    for (let left = count; left > 0 && other?.item.state === 'cached'; left--) other = other.next;
+    if (other?.item.state === 'cached') return other.item;
   }
-  return false;
+  return undefined;
 }
 
 /** Checks whether a held claim conflicts with a waiting claim that is not its follower. */

@@ -24,8 +24,8 @@ import {
 import {
   ClaimQueues,
   equalAhead,
+  excessCached,
   hasConflictingWaiter,
-  hasLongerQueue,
   hasWaiterAhead,
   inQueueOrder,
   nextInLine,
@@ -375,16 +375,20 @@ export class Claims {
     const next = followerOf(claim);
     const passesOn = (next && isBatched(next)) || this.#canPassOn(claim);
     if (claim.state !== 'held' || !passesOn) return this.end(claim);
-    if (next === undefined) {
-      // Voters count cached locks toward `waitersMax`, and many can share a name (rule 8.2).
-      const { waitersMax } = this.#context.options.limits;
-      if (hasLongerQueue(claim, Math.ceil(waitersMax / cachingPeersMax))) return this.end(claim);
-      claim.state = 'cached';
-      claim.deadline = later(this.#context.at.now, claim.lingerMs);
-      this.#queues.rank(claim);
-      this.#cache.add(claim.deadline, claim);
-    } else if (hasTokenLeft(claim)) this.#reuseRound(claim, next);
+    if (next === undefined) this.#keepCached(claim);
+    else if (hasTokenLeft(claim)) this.#reuseRound(claim, next);
     else this.end(claim, roundOf(claim).span);
+  }
+
+  #keepCached(claim: Claim): void {
+    const { at, options } = this.#context;
+    claim.state = 'cached';
+    claim.deadline = later(at.now, claim.lingerMs);
+    this.#queues.rank(claim);
+    this.#cache.add(claim.deadline, claim);
+    // Voters count cached locks toward `waitersMax`, and many can share a name (rule 8.2).
+    const count = Math.ceil(options.limits.waitersMax / cachingPeersMax);
+    for (let old = excessCached(claim, count); old; old = excessCached(claim, count)) this.end(old);
   }
 
   /** Grants `next` with a released claim's round, without a message (rules 5.9, 8.2 and 8.5). */
