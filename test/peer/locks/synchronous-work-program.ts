@@ -1,6 +1,7 @@
 /** An instance whose callbacks do brief synchronous work, as with SQLite. */
 
 import assert from 'node:assert/strict';
+import { closeSync } from 'node:fs';
 import { createPeer, type Lock, type Peer } from '../../../src/peer/index.ts';
 import { takeOrders } from '../../support/parent.ts';
 
@@ -126,6 +127,7 @@ const orders: InstanceOrders = {
       setImmediate(() => {
         process.send?.([{ type: 'started', started }]);
         if (end === 'exit') process.exit(1);
+        closeSync(2); // keeps the stack trace out of the test's output
         throw new Error('An expected crash');
       });
     };

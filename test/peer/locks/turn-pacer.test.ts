@@ -108,15 +108,15 @@ describe('a callback that waits for a later turn', () => {
   });
 
   test.each([
-    ['withLock', (peer: Peer, id: string, work) => peer.withLock(id, work, { maxHold: 100 })],
+    ['withLock', (peer: Peer, id: string, work) => peer.withLock(id, work, { maxHold: 500 })],
     [
       'a permit',
-      (peer: Peer, id: string, work) => peer.semaphore(id, 2).request(work, { maxHold: 100 }),
+      (peer: Peer, id: string, work) => peer.semaphore(id, 2).request(work, { maxHold: 500 }),
     ],
   ])('gets %s again if the wait has used up its maxHold', async (_, call) => {
     const { world, peer } = await onePeer({}, paced);
     const { results, started } = await startBatch(world, (id, work) => call(peer, id, work));
-    world.stall(150);
+    world.stall(500);
     await stepUntil(world, () => started.length === ids.length);
     expect(await results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
     expect(started).toEqual(ids);

@@ -31,7 +31,7 @@ const waitLeases = 1.25;
 /** What a call needs if it wins. `onRun` starts the work. */
 interface Runner {
   readonly locks: RunLocks;
-  /** For each recorded run that waits for a later turn, a function that undoes its record. */
+  /** For each run that may be recorded but has not started, a function that undoes its record. */
   readonly unstarted: Set<() => void>;
   onRun(run: Run): void;
 }
@@ -179,7 +179,10 @@ export class Decision {
     call.tokens.push(lock.token);
     // This makes a closing peer keep the record's lock, so that it can still undo the write.
     lock.grant.beginWork();
+    const undo = (): void => records.send(lock, call.recordName, call.contentForUndo(read.record));
+    if (taken?.main && !call.hasOwnRun(read.record)) this.#unstarted.add(undo);
     const abandon = async (error: unknown): Promise<never> => {
+      this.#unstarted.delete(undo);
       // A closing peer starts no work, so undo the write. A different instance can then run the
       // occurrence (rule 15.1). So can a later call, if `maxHold` expired during a long batch.
       const isAvoidable = error instanceof PeerClosedError || isMaxHoldExpiry(error);
@@ -204,16 +207,14 @@ export class Decision {
       } catch (error) {
         return abandon(error);
       }
+      this.#unstarted.delete(undo);
       call.onWritten();
       lock.grant.endWork();
       return taken && this.#start(lock, read, taken);
     };
     // The responses to many writes arrive together (rule 6.11).
     if (calls.turns.admits(call.batch)) return start();
-    const undo = (): void => records.send(lock, call.recordName, call.contentForUndo(read.record));
-    if (taken?.main && !call.hasOwnRun(read.record)) this.#unstarted.add(undo);
     return await calls.turns.defer(call.batch, () => {
-      this.#unstarted.delete(undo);
       // `remember` counts from the write, and must not be used up before the work starts.
       const isKeptBriefly = call.occurrence.kind === 'text' && lock.held;
       if (isKeptBriefly) records.send(lock, call.recordName, content);
