@@ -40,6 +40,8 @@ export class Decision {
   readonly #context: JobContext;
   readonly #locks: RunLocks;
   readonly #call: JobCall;
+  /** The call's `TurnPacer` batch. Its later claims belong to other batches. */
+  readonly #batch: number;
   readonly #unstarted: Runner['unstarted'];
   readonly #onRun: (run: Run) => void;
 
@@ -47,6 +49,7 @@ export class Decision {
     this.#context = context;
     this.#locks = locks;
     this.#call = call;
+    this.#batch = context.calls.turns.joinBatch();
     this.#unstarted = unstarted;
     this.#onRun = onRun;
   }
@@ -213,8 +216,8 @@ export class Decision {
       return taken && this.#start(lock, read, taken);
     };
     // The responses to many writes arrive together (rule 6.11).
-    if (calls.turns.admits(call.batch)) return start();
-    return await calls.turns.defer(call.batch, () => {
+    if (calls.turns.admits(this.#batch)) return start();
+    return await calls.turns.defer(this.#batch, () => {
       // `remember` counts from the write, and must not be used up before the work starts.
       const isKeptBriefly = call.occurrence.kind === 'text' && lock.held;
       if (isKeptBriefly) records.send(lock, call.recordName, content);

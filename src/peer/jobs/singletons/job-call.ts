@@ -54,8 +54,6 @@ export abstract class JobCall implements JobOccurrence {
   readonly tally: CallTally;
   readonly recordName: string;
   readonly start: CallStart;
-  /** The call's `TurnPacer` batch. Its claims are made in later turns. */
-  readonly batch: number;
   /** Whether a different call has started a run since this call first found its occurrence new. */
   isOvertaken = false;
   /** Interval for the last-run record. Set when this call records the job's second or later run. */
@@ -72,7 +70,6 @@ export abstract class JobCall implements JobOccurrence {
     this.tally = tally;
     this.recordName = this.nameOfRecord();
     this.start = context.records.start(this.recordName);
-    this.batch = context.calls.turns.joinBatch();
   }
 
   protected abstract nameOfRecord(): string;
