@@ -168,8 +168,11 @@ export class Calls implements CoreCallHandler {
     }
     const outcome = unlessAborted(request, answer);
     if (outcome instanceof HeldLock) {
-      // The lock may have ended during that wait. A job checks it anyway, and then tries again.
-      if (turn !== null && !outcome.grant.isJobLock) outcome.throwIfLost();
+      // The lock has ended during that wait, and the caller of `acquire` would not check it.
+      if (turn !== null && !outcome.held) {
+        void outcome.release();
+        return await this.#awaitOutcome({ ...request, hasWaited: true }, nullIfBusy, hasCallback);
+      }
       outcome.grant.batch = batch;
       this.lockCount += 1;
       return outcome;

@@ -186,7 +186,18 @@ describe('during a batch', () => {
     expect(await early).toBe('done');
   });
 
-  test('acquire rejects instead of returning a lock that ended while it waited', async () => {
+  test('acquire gets its lock again if its maxHold expired while it waited', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    await world.step();
+    await peer.withLock('slow', () => world.stall(60));
+    const late = peer.acquire('late', { maxHold: 100 });
+    for (let microtasks = 0; microtasks < 10; microtasks++) await null;
+    world.stall(100);
+    await world.settle();
+    expect((await late).held).toBe(true);
+  });
+
+  test('acquire rejects if the peer closed while it waited', async () => {
     const { world, peer } = await onePeer({}, paced);
     await world.step();
     await peer.withLock('slow', () => world.stall(60));
