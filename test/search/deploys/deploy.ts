@@ -2,7 +2,7 @@
 
 import type { Lock } from '../../../src/peer/index.ts';
 import type { Sim, SimNode, SimPeerOptions, SimProcess } from '../../../src/sim/index.ts';
-import type { Setup } from './setups.ts';
+import type { Incident, Setup } from './setups.ts';
 import type { Simulator } from './simulator.ts';
 
 export interface Outcome {
@@ -19,6 +19,11 @@ const coldStartMax = 6;
 
 /** A deploy that waits this long for one step has stalled, which fails the search. */
 const stallMs = 400_000;
+
+/** After an incident, an outage that lasts this long counts as permanent. */
+const outageMsMax = 200_000;
+
+const victimStartupMs = [20_000, 35_000];
 
 export async function simulateDeploy(
   simulator: Simulator,
@@ -39,12 +44,13 @@ export async function simulateDeploy(
     shrink: false,
     timeout: 10 * stallMs,
   };
-  await simulator.runSim(options, (sim) => new Deploy(sim, setup, outcome).play());
+  await simulator.runSim(options, (sim) => new Deploy(sim, setup, outcome, simulator).play());
   return outcome;
 }
 
 class Deploy {
   readonly #sim: Sim;
+  readonly #simulator: Simulator;
   readonly #setup: Setup;
   readonly #outcome: Outcome;
   readonly #removals: Promise<void>[] = [];
@@ -52,8 +58,9 @@ class Deploy {
   #isMeasuring = false;
   #grantedAt = 0;
 
-  constructor(sim: Sim, setup: Setup, outcome: Outcome) {
+  constructor(sim: Sim, setup: Setup, outcome: Outcome, simulator: Simulator) {
     this.#sim = sim;
+    this.#simulator = simulator;
     this.#setup = setup;
     this.#outcome = outcome;
   }
@@ -79,12 +86,17 @@ class Deploy {
       void sim.sleep(this.#between(0, 25_000)).then(() => deployment.failAnswers({ for: 90_000 }));
     }
     this.#removals.push(...batchPrograms.map((peer) => this.#runBatchProgram(peer)));
-    await this.#deploy(old);
+    const { action, incident } = this.#setup;
+    if (incident) await this.#suffer(incident);
+    else if (action === 'cold start') await this.#startCold(old);
+    else await this.#deploy(old);
     if (script) await deployment.remove(script.id);
     await Promise.all(this.#removals);
     await sim.sleep(observeMs);
     const endedAt = sim.now;
-    await this.#until('grants resume', () => this.#grantedAt > endedAt);
+    const isPermanent = (): boolean => !!incident && sim.now - this.#grantedAt >= outageMsMax;
+    await this.#until('grants resume', () => this.#grantedAt > endedAt || isPermanent());
+    if (isPermanent()) this.#outcome.gapMs = outageMsMax;
     this.#isMeasuring = false;
     await sampling;
   }
@@ -100,6 +112,34 @@ class Deploy {
     } else {
       while (old.length > 0) await Promise.all(old.splice(0, surge).map((it) => this.#replace(it)));
     }
+  }
+
+  async #suffer({ hangMs = 0, last, powerOffMs = 0 }: Incident): Promise<void> {
+    const sim = this.#sim;
+    const victims = sim.random.shuffled(sim.deployment.voters).slice(0, 2);
+    const fail = async (node: SimNode, index: number): Promise<void> => {
+      const fate = node === victims.at(-1) ? last : undefined;
+      const boot = victimStartupMs[index] ?? 0;
+      if (hangMs > 0) node.pause();
+      await sim.sleep(hangMs);
+      node.crash({ network: powerOffMs > 0 ? 'silent' : 'reset' });
+      if (fate === 'is replaced') sim.deployment.add({ boot });
+      if (fate !== undefined) return;
+      await sim.sleep(powerOffMs + 1_000);
+      this.#simulator.boot(sim, node);
+      await sim.sleep(boot);
+      await node.restart();
+    };
+    await Promise.all(victims.map(fail));
+  }
+
+  async #startCold(nodes: readonly SimNode[]): Promise<void> {
+    await Promise.all(nodes.map((node) => node.stop()));
+    const start = async (node: SimNode): Promise<void> => {
+      await this.#sim.sleep(this.#between(500, 5_000));
+      await node.restart();
+    };
+    await Promise.all(nodes.map(start));
   }
 
   async #restart(node: SimNode): Promise<void> {

@@ -6,11 +6,23 @@
 
 import type { SimDiscoveryOptions, SimPeerOptions } from '../../../src/sim/index.ts';
 
+/** A failure of the only voter, or of two of three voters. The victims need 20 and 35 s to start. */
+export interface Incident {
+  /** How long the victims hang before they are killed. */
+  readonly hangMs?: number;
+  /** What becomes of the last victim. By default, it restarts. Its address stays listed. */
+  readonly last?: 'stays down' | 'is replaced';
+  /** If set, the hosts lose power for this long. */
+  readonly powerOffMs?: number;
+}
+
 export interface Setup {
   readonly name: string;
   readonly instances: number;
   /** `replace` gives each instance a new address, and is the default. `restart` keeps it. */
-  readonly action?: 'replace' | 'restart' | 'scale to three';
+  readonly action?: 'replace' | 'restart' | 'scale to three' | 'cold start';
+  /** A failure that happens instead of a deploy. */
+  readonly incident?: Incident;
   readonly discovery?: SimDiscoveryOptions;
   readonly peer?: SimPeerOptions;
   /** The options that the deploy changes. */
@@ -69,6 +81,17 @@ const others: Variant = { ...lateEffects, listsOnlyOthers: true };
 const outage: Variant = { ...preStop, ...lateEffects, lookups: 'fail' };
 const eightRecords: Variant = { ...preStop, discovery: { records: 8 } };
 
+/** Returns the rows of an incident for both discovery sources. */
+function incidentRows(name: string, ...variants: Variant[]): Setup[] {
+  const brief: Variant = { observeMs: 0 };
+  return [
+    ...rows(`${name}, DNS`, [2, 3, 5], brief, ...variants),
+    ...rows(`${name}, Kubernetes`, [2, 3, 5], brief, ...variants, {
+      discovery: { source: 'kubernetes' },
+    }),
+  ];
+}
+
 export const setups: readonly Setup[] = [
   rows('rolling', [1, 2, 3]),
   rows('timing of the manifest', [1, 2, 3], manifest),
@@ -118,4 +141,19 @@ export const setups: readonly Setup[] = [
   rows('8 records', [12], eightRecords, { surge: 3 }),
   rows('8 records', [24], eightRecords, { surge: 6 }),
   rows('8 records, at once', [24], preStop, atOnce, { discovery: { records: 8, cache: 15_000 } }),
+
+  incidentRows('incident: cold start', { action: 'cold start' }),
+  incidentRows('incident: crash', { incident: {} }),
+  incidentRows('incident: 13 s hang', { incident: { hangMs: 13_000 } }),
+  incidentRows('incident: 31 s hang', { incident: { hangMs: 31_000 } }),
+  incidentRows('incident: hang, one stays down', {
+    incident: { hangMs: 20_000, last: 'stays down' },
+  }),
+  incidentRows('incident: hang, one is replaced', {
+    incident: { hangMs: 20_000, last: 'is replaced' },
+  }),
+  incidentRows('incident: power failure', {
+    incident: { powerOffMs: 60_000 },
+    mayBeWorseThan: ['4acbe076'],
+  }),
 ].flat();

@@ -3,7 +3,8 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { runSim } from '../../../src/sim/index.ts';
+import type { runSim, Sim, SimNode } from '../../../src/sim/index.ts';
+import type { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
 import type { Discovery } from '../../../src/sim/world/discovery.ts';
 import type { Link } from '../../../src/sim/world/link.ts';
 import { omitFromOwnList } from '../../support/own-list.ts';
@@ -12,6 +13,8 @@ import { type Release, run, unpack } from '../../support/released.ts';
 
 export interface Simulator {
   readonly runSim: typeof runSim;
+  /** Starts a node's host and container, but not yet its peer. No public method does this. */
+  boot(sim: Sim, node: SimNode): void;
   /** Whether each instance's list omits that instance. No public option does this. */
   listsOnlyOthers: boolean;
   /** A rule that applies only to new connections. No public fault does this. */
@@ -29,7 +32,14 @@ export async function compileRelease(release: Release): Promise<string> {
 export async function loadSimulator(directory: string): Promise<Simulator> {
   const load = (path: string) => import(pathToFileURL(join(directory, 'dist/src/sim', path)).href);
   const { runSim } = await load('index.js');
-  const simulator: Simulator = { runSim, listsOnlyOthers: false, firewall: null };
+  const runStates: typeof runStateOfSim = (await load('scenario/sim.js')).runStateOfSim;
+  const boot = (sim: Sim, { id }: SimNode): void => {
+    const world = runStates.get(sim)?.world;
+    const host = world?.hosts.get(id);
+    world?.network.powerOn(id);
+    host?.instance?.pod?.start(host.machine.wallMs());
+  };
+  const simulator: Simulator = { runSim, boot, listsOnlyOthers: false, firewall: null };
   const prototype: Discovery = (await load('world/discovery.js')).Discovery.prototype;
   const { enroll } = prototype;
   prototype.enroll = function (...args) {
