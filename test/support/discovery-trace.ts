@@ -357,7 +357,11 @@ class Player {
     const other = this.#peers.get(address.replace(/6$/, ''));
     if (other === undefined || other.refuses || peer.hasNoEgress) return { kind: 'refuses' };
     if (this.#firewall.get(`${peer.id} ${other.id}`) === 'reject') return { kind: 'refuses' };
-    if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '', cause: 'timeout' };
+    if (!this.#reaches(peer, other)) {
+      // The kernel of a paused process accepts connections.
+      const isBlocked = peer.isCut || other.isCut || this.#firewall.has(`${peer.id} ${other.id}`);
+      return { kind: 'silent', detail: '', cause: 'timeout', wasAccepted: !isBlocked };
+    }
     if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };
     const report = this.#reportOf(other);
     const question = this.#reportOf(peer);

@@ -72,6 +72,8 @@ export interface Connection {
   readonly isTls: boolean;
   /** Number of bytes that `send` has accepted but not yet sent. */
   readonly backlog: number;
+  /** Whether the other host has accepted this dial, even if its process has not responded. */
+  readonly wasAccepted?: boolean;
   /** Set by the `Port` class. Called before `onClose`, whichever handlers are attached. */
   onGone?: () => void;
   /** Replaces the previous handlers. */

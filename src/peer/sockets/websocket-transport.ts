@@ -232,6 +232,7 @@ class WebSocketConnection implements Connection {
   readonly remote: string;
   readonly isExposed: boolean;
   readonly isTls: boolean;
+  wasAccepted = false;
   onGone?: () => void;
   /** The outbound socket, until its upgrade completes. */
   #dialing: Socket | undefined;
@@ -251,6 +252,9 @@ class WebSocketConnection implements Connection {
     this.isExposed = end.isExposed;
     this.isTls = end.isTls;
     this.#dialing = dialing;
+    dialing?.once('connect', () => {
+      this.wasAccepted = true;
+    });
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
  * Remembers the voters whose links have timed out. An exit closes a peer's links, so a refusal at
- * such an address comes from a firewall or a reboot, and this peer cannot tell which (rule 13.8).
+ * such an address follows a firewall rule, a reboot or a hang (rule 13.8).
  */
 
 import type { PeerId } from '../model/ids.ts';
@@ -31,15 +31,12 @@ export class TimedOutVoters {
   }
 
   /**
-   * Returns the result that counts for the address. A response ends the doubt.
-   *
-   * @param restarted the addresses whose new containers cannot have a vote yet
+   * Returns the result that counts for the address. A response ends the doubt. So does an accepted
+   * connection, because the kernel of a hung process accepts, while a firewall does not.
    */
-  interpret(address: string, result: Result, restarted: readonly string[]): Result {
-    if (result.kind === 'answers') this.#byAddress.delete(address);
+  interpret(address: string, result: Result): Result {
+    if (result.kind === 'answers' || result.wasAccepted) this.#byAddress.delete(address);
     if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;
-    // A second timed-out voter may have passed on its vote before it was unlisted.
-    if (restarted.includes(address) && this.#byAddress.size === 1) return result;
     const detail = "the voter's link timed out, and its address now refuses connections";
     return { kind: 'silent', detail, cause: refusedAfterTimeout };
   }

@@ -44,6 +44,7 @@ export class End implements Connection {
   /** Always false, because no simulated process eavesdrops on the network. */
   readonly isExposed = false;
   readonly isTls: boolean;
+  wasAccepted = false;
   onGone?: () => void;
   readonly actor: Actor;
   /** The link that carries this end's outgoing messages. */
@@ -107,6 +108,7 @@ export class End implements Connection {
   open(notifies: boolean): void {
     if (this.#state !== 'connecting') return;
     this.#state = 'open';
+    this.wasAccepted = true;
     this.#wire.kernel.noteMicrotasks();
     if (notifies) this.#handlers.onOpen();
   }
