@@ -355,7 +355,8 @@ class Player {
 
   #ask(peer: Peer, address: string): Result {
     const other = this.#peers.get(address.replace(/6$/, ''));
-    if (other === undefined || other.refuses || peer.hasNoEgress) return { kind: 'refuses' };
+    const isRefused = other?.refuses || (peer.hasNoEgress && other !== peer);
+    if (other === undefined || isRefused) return { kind: 'refuses' };
     if (this.#firewall.get(`${peer.id} ${other.id}`) === 'reject') return { kind: 'refuses' };
     if (!this.#reaches(peer, other)) {
       // The kernel of a paused process accepts connections.

@@ -6,7 +6,7 @@
 
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import { type Contacts, freshMs, freshReports } from './contacts.ts';
+import { type Contacts, freshReports } from './contacts.ts';
 import { Lockouts } from './lockouts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import {
@@ -119,9 +119,6 @@ export class Reachability {
    */
   mayEndLockout(member: Note, view: LinkView): boolean {
     if (view.state.configuration.voters.length > 1 || member.isCommand) return false;
-    // The voter's dials may be about to end the lockouts. A dialed member may be unable to open
-    // connections, and could then never pass on the vote.
-    if (this.lockouts.list(view.now).some(({ peer }) => peer === member.id)) return false;
     const unlinked = this.#lockedOut.filter((id) => !view.linked.has(id));
     const isUntried = (id: PeerId): boolean => !this.#tried.get(id)?.voters.has(member.id);
     return isEpochOld(view) && unlinked.some(isUntried);
@@ -157,15 +154,6 @@ export function reportLine(
   const line = heard.filter((report) => report.leads && report.wait?.code !== 'refusing-addresses');
   const firstInLine = line.length > 1 && line.sort(byPlaceInLine)[0]?.address;
   return { leads: isInLine && !yields, ...(firstInLine && { firstInLine }) };
-}
-
-/**
- * Returns whether all other addresses refuse a guide, although its follower has been running for
- * `ageMs`. That guide may be unable to open connections, so it would never find a running mesh.
- */
-export function isCutOff({ wait }: Report, ageMs: number): boolean {
-  if (wait?.code !== 'refusing-addresses' || wait.listed > yieldingListMax) return false;
-  return wait.refusing === wait.listed - 1 && ageMs > freshMs;
 }
 
 /** Returns whether every peer has had a lease to link to the voters. */

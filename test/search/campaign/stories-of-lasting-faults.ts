@@ -98,7 +98,7 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
     },
   },
 
-  // The second faulty instance makes the voter dial both. Neither could pass on the only vote.
+  // A second faulty instance is no evidence of a closed port either.
   'lasting-egress-rule-on-two-hosts': {
     ...base,
     warm: 1,
@@ -116,6 +116,8 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
       const keepsVote = run.deployment.voters.includes(healthy);
       run.check('churn', keepsVote, 'The only healthy instance has lost its vote');
       await requireGrants(run, [healthy]);
+      const isReady = [first, second].some(({ peer }) => peer.health().ready);
+      run.check('liveness', !isReady, 'A faulty instance is ready, so a rollout would continue');
     },
   },
 
