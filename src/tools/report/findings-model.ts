@@ -180,8 +180,6 @@ export const findingKinds = [
    * - With four or more instances or several broken links, some or all instances can be left
    *   without locks, especially after a restart.
    * - With two instances, a closed port can keep one of them from getting locks.
-   * - If a member's port refuses connections, a crash of the only voter stops all locks. Restarting
-   *   that member ends the lockout.
    * - A host that cannot open connections cannot join a healthy mesh, and can block a bootstrap.
    */
   'locked-out',
