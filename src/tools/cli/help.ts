@@ -255,7 +255,8 @@ Joining a service's existing mesh:
 
 When run can become a voter:
   --voters     never. It joins as a member, so set members: true on the voters
-  NAME:PORT    if the DNS name resolves to this host and the port is free
+  NAME:PORT    if the DNS name resolves to this host, and the port is free when
+               run starts or after the service has stopped
   kubernetes:  if its pod matches the selector and declares the port, and the
                port is free. The pod needs the RBAC Role even if it never votes
   a directory  after one lease period, or sooner if no instance can vote

@@ -5,7 +5,7 @@ import { describeList } from '../../peer/api/words.ts';
 import { listingFixes, portFix, zoneFix } from '../../peer/discovery/explanations.ts';
 import type { PeerReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
-import { type Finding, formatPeers } from './findings-model.ts';
+import { type Finding, formatPeers, runIdPrefix } from './findings-model.ts';
 import { formatDuration } from './text.ts';
 
 /** A peer that uses `discover`, with its discovery status and its report. */
@@ -174,7 +174,10 @@ function kindOfSource(source: string): keyof typeof listingFixes {
 }
 
 function findPortsInUse(discoveringPeers: readonly DiscoveringPeer[]): Finding[] {
-  const portless = discoveringPeers.filter(({ report }) => report.url === null);
+  // `lockmesh run` normally shares a host with an instance, which needs the port.
+  const portless = discoveringPeers.filter(({ id, isQuorate, report }) => {
+    return report.url === null && !(isQuorate && id.startsWith(runIdPrefix));
+  });
   const [first] = portless;
   if (first === undefined) return [];
   return [

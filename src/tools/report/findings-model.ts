@@ -225,6 +225,9 @@ export interface Finding {
   readonly mend: string;
 }
 
+/** Peer ID prefix that distinguishes a `lockmesh run` process from an instance of the service. */
+export const runIdPrefix = 'run-';
+
 export type ReportingPeer = PeerEntry & { readonly report: PeerReport };
 
 export function reportingPeers({ peers }: MeshReport): readonly ReportingPeer[] {

@@ -7,7 +7,7 @@ import type { Peer } from '../../../peer/api/peer.ts';
 import type { AddressStatus, PeerStatus } from '../../../peer/api/status.ts';
 import { isMismatch } from '../../../peer/discovery/explanations.ts';
 import { peerParts } from '../../../peer/peer-parts.ts';
-import { idPrefix } from './run-options.ts';
+import { runIdPrefix } from '../../report/findings-model.ts';
 
 export interface Rejection {
   readonly by: AddressStatus;
@@ -50,5 +50,5 @@ function mayAccept({ detail, result }: AddressStatus): boolean {
   if (result !== 'answers') return result === 'silent';
   // For an address that responds, `detail` is the peer's ID.
   const id = detail ?? '';
-  return !id.startsWith(idPrefix);
+  return !id.startsWith(runIdPrefix);
 }

@@ -9,6 +9,7 @@ import { peerId } from '../../../protocol/model/ids.ts';
 import { optionsFromEnv } from '../../env/options-from-env.ts';
 import type { Environment } from '../../env/values.ts';
 import { requireIntactNames, variableOf } from '../../env/variables.ts';
+import { runIdPrefix } from '../../report/findings-model.ts';
 import type { MeshFlags } from '../access.ts';
 import { Failure } from '../failure.ts';
 
@@ -40,12 +41,9 @@ const fixedVoterVariables = /^LOCKMESH_(VOTERS|STATEFULSET_\w+|QUORUM|REPLICAS)$
 const discoveryVariables = /^LOCKMESH_(DISCOVER|DISCOVERY_DELAY|ZONE)$/;
 const listenVariables = /^LOCKMESH_LISTEN_/;
 
-/** Peer ID prefix that distinguishes a `lockmesh run` process from an instance of the service. */
-export const idPrefix = 'run-';
-
 export function newRunIdentity(): Identity {
   const { id, zone } = newIdentity();
-  return { id: peerId(idPrefix + id), zone };
+  return { id: peerId(runIdPrefix + id), zone };
 }
 
 export function readOptions(flags: RunFlags): PeerOptions {
