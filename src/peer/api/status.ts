@@ -51,7 +51,7 @@ export interface AddressStatus {
    * The outcome of the probe:
    *
    * - `answers`: a peer of this service is running at the address.
-   * - `refuses`: nothing is listening at the address, or the peer there belongs to a different
+   * - `refuses`: the connection is refused, or the peer at the address belongs to a different
    *   service. A peer counts as part of a different service if both its `mesh` name and its
    *   discovery source differ from this peer's.
    * - `silent`: any other outcome, including a secret mismatch.

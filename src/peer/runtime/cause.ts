@@ -5,7 +5,7 @@
 /**
  * The reason that two peers are not connected.
  *
- * - `connection-refused`: nothing is listening on the port.
+ * - `connection-refused`: nothing is listening on the port, or a firewall rejects the connection.
  * - `unresolved`: the hostname does not resolve.
  * - `no-route`: there is no network route to the host.
  * - `timeout`: the other side did not respond in time.

@@ -51,7 +51,7 @@ It then lists only the addresses at which no such peer responds.
 
 Address results (status shows the first 10 addresses; doctor checks them all):
   answers       a peer responded at this address
-  refuses       nothing is listening, or the peer belongs to a different service
+  refuses       the connection is refused, or the peer is in a different service
   silent        no usable response, for the reason shown
   unasked       the queried peer has no recent result for this address
 

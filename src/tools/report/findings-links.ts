@@ -133,7 +133,7 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
     mend:
       code === 'connection-refused'
         ? `Start ${target}. If it is already running, check that its "listen" option matches ` +
-          'its URL in the "voters" option.'
+          'its URL in the "voters" option, and that no firewall rejects the connections.'
         : `Check that ${target} is running. If it is, the cause may be a blocked event loop or ` +
           'a firewall.',
   };
@@ -141,7 +141,7 @@ function describeUnreachable({ report, first, symptoms, witnesses }: Case): Desc
 
 function describeFailure(symptom: Symptom): string {
   const { address, code } = symptom;
-  if (code === 'connection-refused') return `nothing is listening on ${hostOf(address)}`;
+  if (code === 'connection-refused') return `connections are refused at ${hostOf(address)}`;
   if (code === 'timeout') return `${hostOf(address)} is not responding`;
   return code === 'no-route' ? `there is no route to ${hostOf(address)}` : clauseOf(symptom);
 }

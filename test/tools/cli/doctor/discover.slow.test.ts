@@ -62,7 +62,7 @@ describe('a healthy mesh', { timeout: 120_000 }, () => {
     const [first, ...others] = await service.startSettled(4);
     await first?.close();
     await untilSettled(others);
-    const words = '? Nothing is listening at these addresses (normal during startup or shutdown)';
+    const words = '? These addresses refuse connections (normal during startup or shutdown)';
     await finds(service.discover, [], words);
   });
 });

@@ -39,7 +39,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds([
       '✕ unreachable c',
       'what',
-      `nothing is listening on 127.0.0.1:${mesh.portOf('c')}`,
+      `connections are refused at 127.0.0.1:${mesh.portOf('c')}`,
     ]);
     const [fault] = await mesh.finds(['✕ unreachable c', 'why', 'a and b cannot get votes']);
     const { stdout } = await mesh.doctor();
