@@ -24,8 +24,8 @@ export interface DiscoveryView extends Omit<WaitContext, 'list' | 'unanswered'> 
 const outdatedMs = 10_000;
 
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
-  const { address, answer, contacts } = discovery;
-  const stopped = new Set(answer.podFacts?.stopped);
+  const { address, lookUpResult, contacts } = discovery;
+  const stopped = new Set(lookUpResult.podFacts?.stopped);
   // Ignore an outdated wait: discovery learns of a quorum only at the end of the turn.
   const wait = view.hasQuorum && !isAboutList(discovery.wait) ? null : discovery.wait;
   const list = [...contacts.list, ...stopped].sort();
