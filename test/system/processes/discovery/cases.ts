@@ -1,6 +1,7 @@
 /** The `discovery` suite: events that affect a service's instances. Each case has its own fleet. */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Case } from '../case.ts';
 import { Fleet, first, type Plan } from './fleet.ts';
@@ -14,6 +15,10 @@ const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'partitions by reject': (fleet) => partitions(fleet, 'reject'),
   'a majority behind an ICMP reject': rejectedMajority,
   'restarts beside two closed ports': twoClosedPorts,
+  'two voters hang, and one stays down': hungVoters,
+  'two new instances cannot open connections': noEgress,
+  "a crash of the only voter beside a member's closed port": refusingMember,
+  'a restart beside lockmesh run': restartBesideRun,
   kills,
   pauses,
   'rolling updates': rollingUpdates,
@@ -191,6 +196,67 @@ async function twoClosedPorts(fleet: Fleet): Promise<void> {
     await Promise.all([openOldest(), openMiddle()]);
     await logbook.settled(3);
   });
+}
+
+/** The kernels of the hung processes accept connections, so the later refusals show exits. */
+async function hungVoters(fleet: Fleet): Promise<void> {
+  const { logbook, times } = fleet;
+  await fleet.coldStart(3);
+  await logbook.runStep('two voters hang, and only one restarts', 'the mesh', async () => {
+    const victims = logbook.voters().slice(0, 2);
+    for (const victim of victims) fleet.instance(victim).child.kill('SIGSTOP');
+    await sleep(1.5 * times.lease);
+    const killed = await Promise.all(victims.map((victim) => fleet.end(victim, 'SIGKILL')));
+    await fleet.started(fleet.start(first(killed).host));
+    await logbook.settled(2);
+  });
+}
+
+/** A faulty release must stall its rollout, however many of its instances start. */
+async function noEgress(fleet: Fleet): Promise<void> {
+  const { dns, logbook, site, times } = fleet;
+  await fleet.coldStart(1);
+  const chain = 'type filter hook output priority 0; tcp dport 7400 reject with tcp reset;';
+  const faulty: Page[] = [];
+  for (const host of [await site.addHost(), await site.addHost()]) {
+    await site.run(host, ['nft', `table inet egress { chain output { ${chain} }; }`]);
+    dns.list(host.address);
+    faulty.push(await fleet.started(fleet.start(host)));
+  }
+  await sleep(4 * times.lease);
+  await logbook.settled(1, faulty);
+  for (const { grants, readyAt } of faulty) assert.deepEqual([grants, readyAt], [[], Infinity]);
+}
+
+/** The member's queries show that it runs, while its address refuses as if it had exited. */
+async function refusingMember(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  await fleet.coldStart(2);
+  const [member] = await fleet.addBehindClosedPort('reject');
+  await logbook.ready(member);
+  await logbook.runStep('the only voter is killed, and restarts', 'the mesh', async () => {
+    const restarted = await fleet.restartVoter();
+    await logbook.ready(restarted);
+    const readyAt = restarted.readyAt;
+    await logbook.until('the member gets locks', () => member.grants.some((at) => at > readyAt));
+  });
+}
+
+/** The command outlasts the restart, and must leave the port and the vote to the instance. */
+async function restartBesideRun(fleet: Fleet): Promise<void> {
+  const { logbook } = fleet;
+  await fleet.coldStart(3);
+  const instance = fleet.instance(first(logbook.voters()));
+  const command = fleet.startCli(instance, ['run', 'backup', '--', 'sh', '-c', 'echo; cat']);
+  await once(command.stdout ?? command, 'data');
+  await fleet.end(instance, 'SIGTERM');
+  await sleep(4_000);
+  const restarted = await fleet.started(fleet.start(instance.host));
+  await logbook.until('the new instance votes', () => logbook.voters().includes(restarted));
+  const { exitCode, output } = await fleet.doctor(restarted);
+  assert.equal(exitCode, 0, output);
+  command.stdin?.end();
+  assert.deepEqual(await once(command, 'exit'), [0, null]);
 }
 
 async function dnsDown(fleet: Fleet): Promise<void> {

@@ -50,6 +50,7 @@ export interface Instance {
 type Which = Pick<Page, 'pid'>;
 
 const program = fileURLToPath(new URL('./instance.js', import.meta.url));
+const cliFile = join(projectRoot(), 'dist/package/cli.cjs');
 
 export class Fleet {
   readonly site: Site;
@@ -232,10 +233,20 @@ export class Fleet {
     return this.site.partition(hostsOf(which), hostsOf(others), how);
   }
 
+  /** Starts a CLI command on the host of an instance, with the service's settings. */
+  startCli(which: Which, args: readonly string[]): ChildProcess {
+    const { discover, secret } = this.options;
+    const env = [`LOCKMESH_SECRET=${secret}`, `LOCKMESH_DISCOVER=${discover}`];
+    const command = ['env', ...env, process.execPath, cliFile, ...args];
+    return this.site.start(this.instance(which).host, command, {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+  }
+
   /** Runs `lockmesh doctor` on the host of an instance. Its output is returned as one line. */
   async doctor(which: Which): Promise<{ exitCode: number; output: string }> {
     const { discover, secret } = this.options;
-    const cli = [process.execPath, join(projectRoot(), 'dist/package/cli.cjs'), 'doctor'];
+    const cli = [process.execPath, cliFile, 'doctor'];
     const command = ['env', `LOCKMESH_SECRET=${secret}`, ...cli, '--discover', `${discover}`];
     const { code, stdout } = await this.site.run(this.instance(which).host, command).then(
       (stdout) => ({ code: 0, stdout }),
