@@ -270,7 +270,13 @@ class Player {
   #tell(peer: Peer, input: DiscoveryInput): void {
     const { timedOut } = peer;
     peer.timedOut = undefined;
-    const outputs = peer.discovery.step(input, { ...this.#ownStateOf(peer), timedOut });
+    // The kernel of a paused process accepts connections.
+    const paused = [...this.#peers.values()].filter((it) => {
+      const isBlocked = peer.isCut || it.isCut || this.#firewall.has(`${peer.id} ${it.id}`);
+      return it.wakesAt > this.#now && !isBlocked;
+    });
+    const accepting = new Set(paused.map(({ id }) => peerId(id)));
+    const outputs = peer.discovery.step(input, { ...this.#ownStateOf(peer), accepting, timedOut });
     for (const output of outputs) this.#move(peer, output);
     const code = peer.discovery.wait?.code ?? '';
     if (code !== peer.shown && !['', 'asking', 'joining'].includes(code)) {
@@ -358,11 +364,7 @@ class Player {
     const isRefused = other?.refuses || (peer.hasNoEgress && other !== peer);
     if (other === undefined || isRefused) return { kind: 'refuses' };
     if (this.#firewall.get(`${peer.id} ${other.id}`) === 'reject') return { kind: 'refuses' };
-    if (!this.#reaches(peer, other)) {
-      // The kernel of a paused process accepts connections.
-      const isBlocked = peer.isCut || other.isCut || this.#firewall.has(`${peer.id} ${other.id}`);
-      return { kind: 'silent', detail: '', cause: 'timeout', wasAccepted: !isBlocked };
-    }
+    if (!this.#reaches(peer, other)) return { kind: 'silent', detail: '', cause: 'timeout' };
     if (peer.isForeign !== other.isForeign) return { kind: 'silent', detail: '', cause: 'mesh' };
     const report = this.#reportOf(other);
     const question = this.#reportOf(peer);

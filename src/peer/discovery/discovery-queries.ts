@@ -57,21 +57,16 @@ export class DiscoveryQueries {
 
   /** Queries an address. The caller must not overlap queries to it. Rejects only on a bug. */
   async ask(address: string): Promise<Result> {
-    let wasAccepted = false;
     for (let dials = 1; ; dials++) {
-      // An open connection may be older than a firewall rule, so only a new one counts.
-      const isNew = !this.#outbound.has(address);
       try {
         return await this.#exchange(address);
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
-        wasAccepted ||= isNew && this.#outbound.get(address)?.dial.connection.wasAccepted === true;
         this.#hangUp(address);
-        if (error.code === 'connection-refused') return { kind: 'refuses', wasAccepted };
+        if (error.code === 'connection-refused') return { kind: 'refuses' };
         if (isMismatch(error.code)) this.#context.runtime.meter?.onRefused(error.code);
         const isFinal = error.code !== 'closed' || dials === dialsMax || this.#isClosed;
-        if (isFinal)
-          return { kind: 'silent', detail: error.message, cause: error.code, wasAccepted };
+        if (isFinal) return { kind: 'silent', detail: error.message, cause: error.code };
       }
     }
   }

@@ -17,11 +17,13 @@ export class TimedOutVoters {
    * Adds the new timeouts, and forgets the peers that are linked again or have no vote. A peer
    * without a mesh forgets no voter, because the old mesh may still be running.
    */
-  review({ linkedIds, mesh, timedOut }: OwnState): void {
+  review({ accepting, linkedIds, mesh, timedOut }: OwnState): void {
     for (const [peer, address] of timedOut ?? []) this.#byAddress.set(address, peer);
     for (const [address, peer] of this.#byAddress) {
       const hasNoVote = mesh !== null && !votersIn(mesh.state).includes(peer);
-      if (hasNoVote || linkedIds.has(peer)) this.#byAddress.delete(address);
+      // The kernel of a hung process accepts connections, while a firewall does not.
+      const isReachable = linkedIds.has(peer) || accepting?.has(peer);
+      if (hasNoVote || isReachable) this.#byAddress.delete(address);
     }
   }
 
@@ -30,12 +32,9 @@ export class TimedOutVoters {
     for (const address of stopped) this.#byAddress.delete(address);
   }
 
-  /**
-   * Returns the result that counts for the address. A response ends the doubt. So does an accepted
-   * connection, because the kernel of a hung process accepts, while a firewall does not.
-   */
+  /** Returns the result that counts for the address. A response ends the doubt. */
   interpret(address: string, result: Result): Result {
-    if (result.kind === 'answers' || result.wasAccepted) this.#byAddress.delete(address);
+    if (result.kind === 'answers') this.#byAddress.delete(address);
     if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;
     const detail = "the voter's link timed out, and its address now refuses connections";
     return { kind: 'silent', detail, cause: refusedAfterTimeout };

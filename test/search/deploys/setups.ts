@@ -83,7 +83,7 @@ const eightRecords: Variant = { ...preStop, discovery: { records: 8 } };
 
 /** Returns the rows of an incident for both discovery sources. */
 function incidentRows(name: string, ...variants: Variant[]): Setup[] {
-  const brief: Variant = { observeMs: 0 };
+  const brief: Variant = { observeMs: 10_000 };
   return [
     ...rows(`${name}, DNS`, [2, 3, 5], brief, ...variants),
     ...rows(`${name}, Kubernetes`, [2, 3, 5], brief, ...variants, {
