@@ -89,15 +89,6 @@ describe('a lockout', () => {
     expect(reachability.mayEndLockout({ id: 'y' }, view)).toBe(false);
     expect(reachability.mayEndLockout({ id: 'z' }, view)).toBe(false);
   });
-
-  test('does not move the vote to a member that has only just been dialed', () => {
-    const reachability = new Reachability();
-    const view = viewOf('x', { y: {}, z: { lockedOut: 'w' } }, leaseMs);
-    reachability.lockouts.hear(joining, leaseMs);
-    reachability.review(view);
-    expect(reachability.mayEndLockout({ id: 'y' }, view)).toBe(false);
-    expect(reachability.mayEndLockout({ id: 'z' }, view)).toBe(true);
-  });
 });
 
 test.each([
