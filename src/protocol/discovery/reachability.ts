@@ -6,7 +6,7 @@
 
 import type { MeshState } from '../model/configuration.ts';
 import type { PeerId } from '../model/ids.ts';
-import { type Contacts, freshReports } from './contacts.ts';
+import { type Contacts, freshMs, freshReports } from './contacts.ts';
 import { Lockouts } from './lockouts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import {
@@ -154,6 +154,15 @@ export function reportLine(
   const line = heard.filter((report) => report.leads && report.wait?.code !== 'refusing-addresses');
   const firstInLine = line.length > 1 && line.sort(byPlaceInLine)[0]?.address;
   return { leads: isInLine && !yields, ...(firstInLine && { firstInLine }) };
+}
+
+/**
+ * Returns whether all other addresses refuse a guide, although its follower has been running for
+ * `ageMs`. That guide may be unable to open connections, so it would never find a running mesh.
+ */
+export function isCutOff({ wait }: Report, ageMs: number): boolean {
+  if (wait?.code !== 'refusing-addresses' || wait.listed > yieldingListMax) return false;
+  return wait.refusing === wait.listed - 1 && ageMs > freshMs;
 }
 
 /** Returns whether every peer has had a lease to link to the voters. */
