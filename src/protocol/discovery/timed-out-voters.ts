@@ -32,10 +32,16 @@ export class TimedOutVoters {
     for (const address of stopped) this.#byAddress.delete(address);
   }
 
-  /** Returns the result that counts for the address. A response ends the doubt. */
-  interpret(address: string, result: Result): Result {
+  /**
+   * Returns the result that counts for the address. A response ends the doubt.
+   *
+   * @param restarted the addresses whose new containers cannot have a vote yet
+   */
+  interpret(address: string, result: Result, restarted: readonly string[]): Result {
     if (result.kind === 'answers') this.#byAddress.delete(address);
     if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;
+    // A second timed-out voter may have passed on its vote before it was unlisted.
+    if (restarted.includes(address) && this.#byAddress.size === 1) return result;
     const detail = "the voter's link timed out, and its address now refuses connections";
     return { kind: 'silent', detail, cause: refusedAfterTimeout };
   }
