@@ -180,6 +180,8 @@ export const findingKinds = [
    * - With four or more instances or several broken links, some or all instances can be left
    *   without locks, especially after a restart.
    * - With two instances, a closed port can keep one of them from getting locks.
+   * - If one of three ports refuses connections, a crash of the only voter stops all locks until
+   *   that instance restarts.
    * - A host that cannot open connections cannot join a healthy mesh, and can block a bootstrap.
    */
   'locked-out',
