@@ -185,6 +185,8 @@ class Deploy {
   async #serve({ peer, signal, sleep }: SimProcess): Promise<void> {
     const outcome = this.#outcome;
     peer.on('warning', ({ type }) => {
+      // An incident should warn, and a version that recovers sooner has time for other warnings.
+      if (this.#setup.incident) return;
       if (this.#isMeasuring && !signal.aborted) outcome.warnings.add(type);
     });
     peer.on('lost', () => {
