@@ -6,7 +6,7 @@
 
 import type { SimDiscoveryOptions, SimPeerOptions } from '../../../src/sim/index.ts';
 
-/** A failure of the only voter, or of two of three voters. The victims need 20 and 35 s to start. */
+/** A failure of the only voter, or of two of three. The victims need 20 and 35 s to start. */
 export interface Incident {
   /** How long the victims hang before they are killed. */
   readonly hangMs?: number;
