@@ -68,7 +68,7 @@ function resolve(raw: RawOptions): ObserverSetup {
   });
   const access = { limits: { handshakeTimeoutMs: timeoutMs }, ...(tls !== null && { tls }) };
   const dialOptionsFor = (transport: Transport): DialOptions => {
-    const runtime = new NodeRuntime({ stateFile: null, transport, watcher: null, isAlone: false });
+    const runtime = new NodeRuntime({ storage: null, transport, watcher: null, isAlone: false });
     return { runtime, secrets: secretsOf(raw.secret), timeoutMs };
   };
   if (raw.discover === undefined) {

@@ -27,19 +27,21 @@ test.each([
   ['crashes', Crashing],
 ])('if the thread %s, calls keep their order and their error codes', async (_what, mock) => {
   if (mock) vi.spyOn(threads, 'Worker').mockImplementation(mock);
-  const disk = new DiskThread();
+  const disk = new DiskThread({ keepsAlive: false });
   onTestFinished(() => disk.close());
   const path = join(temporaryFolder(), 'log');
   await Promise.all([...'aéc'].map((text) => disk.call('appendFile', path, text)));
   expect(await disk.call('readFile', path, 'utf8')).toBe('aéc');
   const error = { code: 'EEXIST', message: expect.stringContaining(path) };
   await expect(disk.call('mkdir', path)).rejects.toMatchObject(error);
+  await disk.call('flush', path, Buffer.from('new'));
+  expect(await disk.call('readFile', path, 'utf8')).toBe('new');
 });
 
 test('the thread needs no pool, and exits after its last call', async () => {
   const started = new Promise((resolve) => process.once('worker', resolve));
   const inPool = vi.spyOn(process.getBuiltinModule('node:fs').promises, 'readdir');
-  const disk = new DiskThread();
+  const disk = new DiskThread({ keepsAlive: false });
   const listing = disk.call('readdir', temporaryFolder());
   disk.close();
   const worker = await started;

@@ -15,7 +15,7 @@ import { NodeRuntime } from '../../../src/peer/runtime/node-runtime.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
 
 const runtime = new NodeRuntime({
-  stateFile: null,
+  storage: null,
   transport: new WebSocketTransport({}),
   watcher: null,
   isAlone: false,

@@ -9,22 +9,32 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { readFile, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
+import { DiskThread } from '../../../src/peer/runtime/disk-thread.ts';
 import { StateFile } from '../../../src/peer/runtime/state-file.ts';
 
 const { onPause } = vi.hoisted(() => ({ onPause: vi.fn() }));
-vi.mock('node:fs/promises', { spy: true });
 vi.mock('../../../src/peer/runtime/node-timers.ts', () => ({
   nodeTimers: { setTimeout: (resume: (value: unknown) => void) => resume(onPause()) },
 }));
 
 const isWindows = process.platform === 'win32';
-const errorOf = (code: string): Error => Object.assign(new Error(code), { code });
+const { call } = DiskThread.prototype;
 let folder: string;
 let path: string;
+
+/** Fails the next `count` calls of each method with its error code. */
+function fail(codes: Record<string, string>, count = Infinity): void {
+  const failed = {};
+  vi.spyOn(DiskThread.prototype, 'call').mockImplementation(function (method, ...args) {
+    const code = codes[method];
+    failed[method] = (failed[method] ?? 0) + 1;
+    if (code === undefined || failed[method] > count) return call.call(this, method, ...args);
+    return Promise.reject(Object.assign(new Error(code), { code }));
+  });
+}
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'lockmesh-'));
@@ -37,18 +47,15 @@ beforeEach(() => {
 
 test.each(['EPERM', 'EACCES', 'EBUSY'])('a state file survives a brief %s', async (code) => {
   writeFileSync(`${path}.new`, 'of an earlier process');
-  for (const call of [readFile, rename, rm]) {
-    vi.mocked(call).mockRejectedValueOnce(errorOf(code)).mockRejectedValueOnce(errorOf(code));
-  }
+  fail({ readFile: code, rename: code, unlink: code }, 2);
   const file = new StateFile(path);
-  expect(String(await file.load())).toBe('old');
+  expect(String(Buffer.from(await file.load()))).toBe('old');
   await file.save(Buffer.from('new'));
   expect([readFileSync(path, 'utf8'), readdirSync(folder)]).toEqual(['new', ['state']]);
 });
 
 test('a file that stays open causes an error with a fix, and keeps its content', async () => {
-  vi.mocked(readFile).mockRejectedValue(errorOf('EBUSY'));
-  vi.mocked(rename).mockRejectedValue(errorOf('EPERM'));
+  fail({ readFile: 'EBUSY', rename: 'EPERM' });
   const file = new StateFile(path);
   await expect(file.load()).rejects.toThrow('virus scanner');
   await expect(file.save(Buffer.from('new'))).rejects.toThrow('virus scanner');
@@ -56,7 +63,7 @@ test('a file that stays open causes an error with a fix, and keeps its content',
 });
 
 test('a full disk is reported immediately', async () => {
-  vi.mocked(rename).mockRejectedValueOnce(errorOf('ENOSPC'));
+  fail({ rename: 'ENOSPC' }, 1);
   await expect(new StateFile(path).save(Buffer.from('new'))).rejects.toThrow('the disk is full');
 });
 

@@ -2,7 +2,7 @@
  * `StateFile` writes atomically and durably, and reports clear errors.
  */
 
-import {
+import fs, {
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -14,39 +14,64 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import fs, { type FileHandle, open } from 'node:fs/promises';
-import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import threads from 'node:worker_threads';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { DiskThread } from '../../../src/peer/runtime/disk-thread.ts';
 import { StateFile } from '../../../src/peer/runtime/state-file.ts';
 import { skipOnWindows } from '../../support/systems.ts';
 
 const needsLinks = 'needs symbolic links, which a plain user of Windows cannot make';
 
-/** Replaces the system call that makes a file or directory durable. */
-async function replaceSync(sync: (inode: number, isFolder: boolean) => void): Promise<void> {
-  const handle = await open(tmpdir(), 'r');
-  const handles: FileHandle = Object.getPrototypeOf(handle);
+const { Worker } = threads;
+
+/** Runs on either thread. Records each synced inode in `log`, or fails with the code for its kind. */
+function onSync(fs, descriptor: number, { log, file, directory }): void {
+  const stats = fs.fstatSync(descriptor);
+  const code = stats.isDirectory() ? directory : file;
+  if (code) throw Object.assign(new Error(`${code}: fsync`), { code });
+  if (log) fs.appendFileSync(log, `${stats.ino}\n`);
+}
+
+/** Replaces the system call that makes a file or directory durable, on the thread and in the pool. */
+async function replaceSync(hasThread: boolean, plan: object): Promise<void> {
+  if (hasThread) {
+    const patch = `{
+      const fs = require('node:fs');
+      fs.fsyncSync = (descriptor) => (${onSync})(fs, descriptor, ${JSON.stringify(plan)});
+    }`;
+    vi.spyOn(threads, 'Worker').mockImplementation(function patched(program, options) {
+      return new Worker(patch + program, options);
+    });
+    return;
+  }
+  const handle = await fs.promises.open(tmpdir(), 'r');
+  const handles = Object.getPrototypeOf(handle);
   await handle.close();
-  vi.spyOn(handles, 'sync').mockImplementation(async function (this: FileHandle) {
-    const stats = await this.stat();
-    sync(stats.ino, stats.isDirectory());
+  vi.spyOn(handles, 'sync').mockImplementation(async function () {
+    onSync(fs, this.fd, plan);
   });
 }
 
-describe('StateFile', () => {
+describe.each([
+  ['on its own thread', true],
+  ['if no thread can start', false],
+])('StateFile, %s,', (_, hasThread) => {
   let folder: string;
   let path: string;
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'lockmesh-state-'));
     path = join(folder, 'state');
+    if (hasThread) return;
+    vi.spyOn(threads, 'Worker').mockImplementation(function unavailable() {
+      throw new Error('EAGAIN');
+    });
   });
 
   afterEach(() => {
     vi.restoreAllMocks();
-    syncBuiltinESMExports();
     rmSync(folder, { recursive: true });
   });
 
@@ -81,9 +106,10 @@ describe('StateFile', () => {
   });
 
   test('syncs the file, its directory entry, and the entries of new directories', async () => {
-    const synced: number[] = [];
-    await replaceSync((inode) => synced.push(inode));
+    const log = join(folder, 'log');
+    await replaceSync(hasThread, { log });
     await new StateFile(join(folder, 'some', 'where', 'state')).save(new Uint8Array([1]));
+    const synced = readFileSync(log, 'utf8').trim().split('\n').map(Number);
     const wanted = ['', 'some', 'some/where', 'some/where/state'];
     const inodes = wanted.map((path) => statSync(join(folder, path)).ino);
     expect(synced.toSorted()).toEqual(inodes.toSorted());
@@ -92,18 +118,14 @@ describe('StateFile', () => {
   });
 
   test.each(['EPERM', 'EINVAL'])('saves if a directory sync fails with %s', async (code) => {
-    await replaceSync((_, isFolder) => {
-      if (isFolder) throw Object.assign(new Error(`${code}: fsync`), { code });
-    });
+    await replaceSync(hasThread, { directory: code });
     const path = join(folder, 'new', 'state');
     await new StateFile(path).save(new Uint8Array([1]));
     expect(existsSync(path)).toBe(true);
   });
 
   test('fails if the file itself cannot be synced', async () => {
-    await replaceSync((_, isFolder) => {
-      if (!isFolder) throw Object.assign(new Error('EIO: fsync'), { code: 'EIO' });
-    });
+    await replaceSync(hasThread, { file: 'EIO' });
     const saved = new StateFile(path).save(new Uint8Array([1]));
     await expect(saved).rejects.toThrow('EIO: fsync');
     expect(readdirSync(folder)).not.toContain('state');
@@ -223,8 +245,10 @@ describe('StateFile', () => {
   test('suggests mounting the directory instead of the file, and leaves no file', async () => {
     // A file that is mounted individually is a mount point, which a rename cannot replace.
     const busy = Object.assign(new Error('EBUSY: rename'), { code: 'EBUSY' });
-    vi.spyOn(fs, 'rename').mockRejectedValue(busy);
-    syncBuiltinESMExports();
+    const { call } = DiskThread.prototype;
+    vi.spyOn(DiskThread.prototype, 'call').mockImplementation(function (method, ...args) {
+      return method === 'rename' ? Promise.reject(busy) : call.call(this, method, ...args);
+    });
     await expect(new StateFile(path).save(new Uint8Array([1]))).rejects.toThrow(
       process.platform === 'win32'
         ? 'virus scanner'
