@@ -32,6 +32,8 @@ test.each<[PeerOptions, string[]]>([
   [{ voters: undefined }, []],
   [{ voters: undefined, secret }, ['no-voters']],
   [{ voters: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
+  [{ stateFile: '~/.billing/state' }, ['state-file']],
+  [{ stateFile: '/var/lib/billing/state~' }, []],
   [{ discover, secret }, []],
   [{ discover: 'tasks.billing:7400', secret }, ['isolated']],
   [{ discover: 'Tasks.shop_billing.backend:7400', secret }, ['isolated']],
