@@ -1,10 +1,11 @@
 /** Validates the `tls` option and converts it for inbound and outbound connections. */
 
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
 import { messageOf } from '../api/thrown-values.ts';
+import { isNode } from '../runtime/other-runtimes.ts';
 
 export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptions {
   if (ca === undefined) return { cert, key };
@@ -15,6 +16,10 @@ export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptio
 export function checkTls(tls: TlsOptions): void {
   try {
     createSecureContext(secureOptions(tls));
+    // OpenSSL accepts a key of a different type than the certificate's, and then fails each
+    // handshake.
+    if (isNode && !new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key)))
+      throw new Error('key type mismatch');
   } catch (error) {
     const why = messageOf(error);
     throw new ConfigError(

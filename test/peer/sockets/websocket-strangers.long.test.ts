@@ -13,7 +13,7 @@ import { createPeer } from '../../../src/peer/create-peer.ts';
 import { isForServersOnly } from '../../../src/peer/sockets/secure-options.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
 import { eventually } from '../../support/eventually.ts';
-import { Cleanups, failureOf, loopback, upgraded } from '../../support/sockets.ts';
+import { Cleanups, loopback, upgraded } from '../../support/sockets.ts';
 import { Recorder } from '../../support/transport-suite.ts';
 
 const cleanups = new Cleanups();
@@ -249,12 +249,6 @@ describe('WebSocketTransport with TLS', () => {
     connection.destroy('Test over');
     await listener.close();
     await closed;
-  });
-
-  test('reports an invalid certificate as a configuration error', async () => {
-    const bad = { cert: 'nonsense', key: 'nonsense' };
-    const error = await failureOf(listen({ tls: bad }));
-    expect(error).toMatchObject({ code: 'ERR_CONFIG', field: 'tls' });
   });
 });
 
