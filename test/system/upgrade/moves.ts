@@ -1,0 +1,50 @@
+/** A fixed voter changes its address in a mesh of two versions, under load (rule 16.3). */
+
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import type { BuiltRelease } from '../../support/released.ts';
+import { Mesh, type Start } from '../processes/mesh.ts';
+
+const callers = 6;
+/** How long all voters work together after each restart. */
+const workMs = 1_000;
+
+/** a proposes each change, and c moves. Each of them runs each version once. */
+export async function requireMoves({ entry }: BuiltRelease): Promise<void> {
+  for (const oldVoters of ['bc', 'ab']) {
+    const start = (id: string): Start => {
+      return oldVoters.includes(id) ? { lockmesh: pathToFileURL(entry).href } : {};
+    };
+    const plan = { options: { lease: 5_000 }, hasStateFiles: true, isDirect: true, start };
+    console.log(await Mesh.run(plan, (mesh) => move(mesh, { isProposerOld: oldVoters === 'ab' })));
+  }
+}
+
+async function move(mesh: Mesh, { isProposerOld }: { isProposerOld: boolean }): Promise<void> {
+  await mesh.tellAll('work', callers);
+  const [a, b] = [mesh.accessTo('a').url, mesh.accessTo('b').url];
+  const options = { voters: { a, b, c: await mesh.add('c') } };
+  const restart = async (id: string, start: Start = {}): Promise<void> => {
+    await mesh.close(id);
+    await mesh.start(id, { options, ...start });
+    await mesh.tell(id, 'work', callers);
+    await mesh.converge();
+    await sleep(workMs);
+  };
+  const untilEpochs = (expected: number): Promise<void> => {
+    return mesh.until(`all voters are in epoch ${expected}`, async () => {
+      const all = await Promise.all(mesh.names.map((id) => mesh.tell(id, 'status')));
+      return all.every(({ epoch }) => epoch === expected);
+    });
+  };
+
+  await restart('c');
+  if (!isProposerOld) await untilEpochs(1);
+  await restart('b');
+  // Up to 0.7.1, a mesh without members keeps the old address until its proposer is upgraded.
+  await restart('a', { lockmesh: new URL('../../../src/peer/index.js', import.meta.url).href });
+  await untilEpochs(1);
+  await mesh.finishWork();
+  assert.deepEqual(mesh.record.incidents, []);
+}
