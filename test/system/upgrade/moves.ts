@@ -46,5 +46,7 @@ async function move(mesh: Mesh, { isProposerOld }: { isProposerOld: boolean }): 
   await restart('a', { lockmesh: new URL('../../../src/peer/index.js', import.meta.url).href });
   await untilEpochs(1);
   await mesh.finishWork();
-  assert.deepEqual(mesh.record.incidents, []);
+  // While a and b list different addresses for c, they accept each other only after a dial.
+  const incidents = mesh.record.incidents.filter((what) => !what.endsWith('(wrong-peer)'));
+  assert.deepEqual(incidents, []);
 }
