@@ -16,10 +16,7 @@ export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptio
 export function checkTls(tls: TlsOptions): void {
   try {
     createSecureContext(secureOptions(tls));
-    // OpenSSL accepts a key of a different type than the certificate's, and then fails each
-    // handshake.
-    if (isNode && !new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key)))
-      throw new Error('key type mismatch');
+    if (hasWrongKeyType(tls)) throw new Error('key type mismatch');
   } catch (error) {
     const why = messageOf(error);
     throw new ConfigError(
@@ -28,6 +25,13 @@ export function checkTls(tls: TlsOptions): void {
       { field: 'tls', cause: error },
     );
   }
+}
+
+/** OpenSSL accepts a key of a different type than the certificate's, and fails each handshake. */
+function hasWrongKeyType({ cert, key }: TlsOptions): boolean {
+  // `setSecureContext` also passes Node's array forms on.
+  if (!isNode || Array.isArray(cert) || Array.isArray(key)) return false;
+  return !new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
 }
 
 /**

@@ -36,3 +36,8 @@ describe.each([
     await expect(createObserver({ url: voters.a, tls })).rejects.toMatchObject(configError);
   });
 });
+
+test("a renewal still accepts Node's array forms", async () => {
+  await using peer = await createPeer({ logger: false, tls: { cert, key } });
+  expect(() => peer.setSecureContext({ cert: [other.cert], key: [other.key] })).not.toThrow();
+});
