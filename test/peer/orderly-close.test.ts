@@ -7,28 +7,11 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { InternalError, PeerClosedError } from '../../src/peer/api/errors.ts';
 import type { MeshPeer } from '../../src/peer/mesh-peer.ts';
 import { Node } from '../../src/protocol/node.ts';
-import { untilAborted } from '../support/waiting.ts';
+import { unhandledDuring, untilAborted } from '../support/waiting.ts';
 import { meshOfThree, onePeer, voterOptions, type World } from '../support/world.ts';
 import { lead, three } from './elections/elections.ts';
 
 afterEach(() => void vi.restoreAllMocks());
-
-/** Returns the unhandled rejections that occur while `act` runs. */
-async function unhandledDuring(act: () => Promise<void>): Promise<readonly unknown[]> {
-  const seen: unknown[] = [];
-  const note = (error: unknown): void => void seen.push(error);
-  // Replace the test runner's listeners, which would report each rejection as a failure.
-  const others = process.listeners('unhandledRejection');
-  process.removeAllListeners('unhandledRejection').on('unhandledRejection', note);
-  try {
-    await act();
-    await new Promise((resolve) => setImmediate(resolve));
-  } finally {
-    process.removeAllListeners('unhandledRejection');
-    for (const other of others) process.on('unhandledRejection', other);
-  }
-  return seen;
-}
 
 async function closeAll(world: World, peers: readonly MeshPeer[]): Promise<void> {
   await world.run(Promise.all(peers.map((peer) => peer.close())), 1_000);

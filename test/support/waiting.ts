@@ -32,3 +32,20 @@ export function warningsOf(peer: Peer): PeerWarning[] {
 export function waitFor(peer: Peer, name: string): void {
   peer.acquire(name).catch(() => {});
 }
+
+/** Returns the unhandled rejections that occur while `act` runs. */
+export async function unhandledDuring(act: () => Promise<void>): Promise<readonly unknown[]> {
+  const seen: unknown[] = [];
+  const note = (error: unknown): void => void seen.push(error);
+  // Replace the test runner's listeners, which would report each rejection as a failure.
+  const others = process.listeners('unhandledRejection');
+  process.removeAllListeners('unhandledRejection').on('unhandledRejection', note);
+  try {
+    await act();
+    await new Promise((resolve) => setImmediate(resolve));
+  } finally {
+    process.removeAllListeners('unhandledRejection');
+    for (const other of others) process.on('unhandledRejection', other);
+  }
+  return seen;
+}
