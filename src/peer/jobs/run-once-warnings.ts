@@ -24,9 +24,9 @@ export function hiddenWarning(name: string, path: string): PeerWarning {
 export function resultRoomWarning(load: number): PeerWarning {
   const message =
     `This peer has used ${Math.floor(100 * load)}% of its storage for runOnce results. When ` +
-    'the storage is full, calls with new names will fail or repeat their work. To free up ' +
-    'space, either use fewer distinct runOnce names or lower the "keep" option. To add space, ' +
-    'raise limits.recordsMax and limits.recordBytesMax (results can use up to half of each ' +
-    'limit).';
+    'the storage is full, calls with new names will fail or repeat their work. Each result stays ' +
+    'for its "keep" time plus one lease period. To free up space, use fewer distinct runOnce ' +
+    'names, smaller results or a lower "keep". To add space, raise limits.recordsMax and ' +
+    'limits.recordBytesMax (results can use up to half of each limit).';
   return { type: 'run-once', message };
 }
