@@ -1,7 +1,8 @@
 /** Stops a schedule after each possible number of steps, on the manual clock. */
 
 import { expect, test } from 'vitest';
-import { meshOf } from '../../support/world.ts';
+import { untilAborted, warningsOf } from '../../support/waiting.ts';
+import { meshOf, meshOfThree } from '../../support/world.ts';
 import { hour, scheduleOn, type Work } from './schedule-on.ts';
 
 test.each(['stop', 'close', 'drain'])(
@@ -24,5 +25,21 @@ test.each(['stop', 'close', 'drain'])(
       expect([starts, others], `${steps} steps`).toEqual([['0#1 at 1'], []]);
     }
     expect([...runners]).toEqual(['b', 'a']);
+  },
+);
+
+test.each([
+  ['returns', untilAborted, []],
+  ['continues', () => new Promise(() => {}), ['ignored-signal']],
+])(
+  'if the voters cannot record a run whose work %s, close() blames only running work',
+  async (_, wait, types) => {
+    const { world, a } = await meshOfThree();
+    const warnings = warningsOf(a);
+    a.schedule('job', 60_000, ({ signal }) => wait(signal));
+    await world.advance(61_000);
+    world.network.silence('a', 'b', 'c');
+    await world.run(a.close(), 3_000);
+    expect(warnings.map(({ type }) => type).filter((type) => type !== 'job-failed')).toEqual(types);
   },
 );
