@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { untilAborted, warningsOf } from '../../support/waiting.ts';
-import { meshOf, meshOfThree } from '../../support/world.ts';
+import { meshOf, meshOfThree, onePeer } from '../../support/world.ts';
 import { hour, scheduleOn, type Work } from './schedule-on.ts';
 
 test.each(['stop', 'close', 'drain'])(
@@ -41,5 +41,32 @@ test.each([
     world.network.silence('a', 'b', 'c');
     await world.run(a.close(), 3_000);
     expect(warnings.map(({ type }) => type).filter((type) => type !== 'job-failed')).toEqual(types);
+  },
+);
+
+test.each([1, 3])(
+  'a reload at any step around a due time starts the run once on %i',
+  async (size) => {
+    for (let steps = 0, hasStarted = false; !hasStarted; steps++) {
+      const mesh = size === 1 ? await onePeer() : await meshOfThree();
+      const { world } = mesh;
+      const peer = mesh.peer ?? mesh.a;
+      const starts = [];
+      const schedule = () => peer.schedule('job', 10_000, ({ due }) => void starts.push(+due));
+      let job = schedule();
+      for (let period = 1; period <= 2; period++) {
+        await world.advance(10_000 * period - world.now - 1);
+        world.stall(2);
+        for (const timer of [...world.timers].filter(({ at }) => at <= world.now)) {
+          if (world.timers.delete(timer)) timer.callback();
+        }
+        for (let step = 0; step < steps; step++) await world.step();
+        hasStarted = starts.length === period;
+        await world.run(job.stop(), 100);
+        job = schedule();
+        await world.advance(1_000);
+        expect(starts, `after ${steps} steps`).toHaveLength(period);
+      }
+    }
   },
 );
