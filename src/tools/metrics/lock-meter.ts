@@ -61,7 +61,9 @@ export class LockMeter implements Meter {
   readonly #mesh: PeerParts['mesh'];
   readonly #waiting: PeerParts['calls']['waiting'];
   /** Waiting calls, oldest first. */
+  /** The waiting calls that count toward the longest wait, oldest first. */
   readonly #calls = new Set<{ readonly askedAt: number }>();
+  #waitingCount = 0;
   readonly #claims = new Map<ClaimId, OwnClaim>();
 
   constructor({ calls, mesh, options, runtime }: PeerParts, instruments: Instruments) {
@@ -108,7 +110,7 @@ export class LockMeter implements Meter {
   }
 
   get waitingCount(): number {
-    return this.#calls.size;
+    return this.#waitingCount;
   }
 
   get longestWaitMs(): number {
@@ -116,10 +118,11 @@ export class LockMeter implements Meter {
     return oldest === undefined ? 0 : this.#now() - oldest.askedAt;
   }
 
-  async measure<T>(ask: () => Promise<T>): Promise<T> {
+  async measure<T>(ask: () => Promise<T>, mayWaitLong: boolean): Promise<T> {
     const { acquire, failures } = this.#instruments;
     const call = { askedAt: this.#now() };
-    this.#calls.add(call);
+    this.#waitingCount += 1;
+    if (!mayWaitLong) this.#calls.add(call);
     try {
       const lock = await ask();
       if (lock === null) failures.inc({ ...this.labels, reason: 'busy' });
@@ -130,6 +133,7 @@ export class LockMeter implements Meter {
       failures.inc({ ...this.labels, reason: reasonOf(error) });
       throw error;
     } finally {
+      this.#waitingCount -= 1;
       this.#calls.delete(call);
     }
   }

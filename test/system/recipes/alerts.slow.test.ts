@@ -52,6 +52,20 @@ function failedAttempts(count: number): Incident {
   };
 }
 
+/** The manual's job per customer: 40 customers, two minutes each, four at a time. */
+const customerBatch: Incident = {
+  minutes: 35,
+  service: ({ peer, sleep }) => {
+    const digests = peer.semaphore('digests', 4);
+    const work = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
+      const waiting = AbortSignal.any([signal, peer.closing]);
+      await digests.request(() => sleep(2 * minute, { signal }), { signal: waiting });
+    };
+    for (let id = 0; id < 40; id++)
+      peer.schedule(`digest:${id}`, '2 * * * *', work, { retries: 3 });
+  },
+};
+
 async function runBatchProgram(sim: Sim): Promise<void> {
   const node = sim.deployment.add();
   await node.run(({ peer, sleep }) => peer.withLock('import', () => sleep(3 * minute)));
@@ -232,6 +246,8 @@ const rows: readonly (readonly [string, Incident, Alerts])[] = [
     },
     {},
   ],
+  ['a batch of jobs takes 20 minutes', customerBatch, {}],
+  ['a deploy during a long batch', { ...customerBatch, events: { 12: deploy } }, {}],
   [
     'a deploy removes a job',
     {

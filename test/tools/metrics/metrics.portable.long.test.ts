@@ -128,6 +128,19 @@ test('a candidate for leader does not count as a waiting call', async () => {
   expect(await of('a')).toMatchObject({ calls_waiting: 0, longest_wait_seconds: 0 });
 });
 
+test("a job's wait for a permit is not the longest wait, unlike other nested waits", async () => {
+  const { world, a, b, c, m, of } = await measuredMesh();
+  await world.run(Promise.all([m.semaphore('s', 1).acquire(), m.acquire('x')]));
+  const request = (peer) => (run) =>
+    peer.semaphore('s', 1).request(() => {}, { signal: run.signal });
+  void a.schedule('digest', '0 3 1 6 *', request(a)).run();
+  b.singleton('worker', request(b), { per: 'always' });
+  void c.schedule('report', '0 3 1 6 *', () => c.withLock('x', () => {})).run();
+  await world.advance(2_000);
+  expect(await of('a')).toMatchObject({ calls_waiting: 1, longest_wait_seconds: 0 });
+  for (const id of 'bc') expect((await of(id)).longest_wait_seconds).toBeGreaterThan(1);
+});
+
 test('metrics show losses by reason, and a missing quorum', async () => {
   const { world, a, b, c, of } = await measuredMesh({ allowSteal: true });
   await world.run(Promise.all([a.acquire('x'), a.acquire('y'), a.acquire('z', { maxHold: 100 })]));
