@@ -17,6 +17,7 @@ const customers = Array.from({ length: 60 }, (_, index) => `customer-${index}`);
 /**
  * The wall clock stands just before 03:00, until the test writes the file `start`. Digests stall
  * once the number in the file `quota` has been sent, so that each fault hits the batch midway.
+ * A closing instance's digests finish regardless.
  */
 function programOf(discover: string): string {
   return `
@@ -36,7 +37,7 @@ function programOf(discover: string): string {
       note('began', customer);
       try {
         do await sleep(200, null, { signal });
-        while (servedCount() >= Number(readFileSync('quota', 'utf8')));
+        while (!peer.closing.aborted && servedCount() >= Number(readFileSync('quota', 'utf8')));
         note('sent', customer);
       } finally {
         note('ended', customer);
@@ -44,7 +45,8 @@ function programOf(discover: string): string {
     }
     const peer = await createPeer(${JSON.stringify({ discover, logger: false })});
     peer.on('warning', ({ type }) => note('warned', type));
-    process.on('SIGTERM', () => peer.close({ drain: 200 }));
+    peer.closing.addEventListener('abort', () => note('closing'));
+    process.on('SIGTERM', () => peer.close({ drain: 20_000 }));
     ${recipe}
     await peer.ready();
     note('ready');`;
@@ -105,6 +107,11 @@ test('each customer is served, a few at a time, despite a rolling update and a c
     for (const instance of old) {
       instances.push(await start());
       await terminate(instance);
+      const own = events().filter(({ pid }) => pid === instance.pid);
+      const count = (type: string): number => own.filter((it) => it.type === type).length;
+      expect(count('sent'), 'no digest is cut off').toBe(count('began'));
+      const closingAt = own.findIndex(({ type }) => type === 'closing');
+      expect(own.slice(closingAt).map(({ type }) => type)).not.toContain('began');
     }
     await sendUpTo(30);
 
