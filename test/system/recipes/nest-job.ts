@@ -54,7 +54,7 @@ function note(type: string, { due, attempt }: ScheduledRun) {
 @Injectable()
 export class Digest {
   constructor(@Inject(PEER) private readonly peer: Peer) {}
-  onApplicationBootstrap() {
+  schedule() {
     const { peer } = this;
     ${schedule}
   }

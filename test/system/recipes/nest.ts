@@ -43,6 +43,22 @@ class Pay {
 
 @Module({ controllers: [Pay],`;
 
+/** A one-off command that boots the application's providers, and outlasts two due times. */
+const command = `
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { Digest } from './digest.js';
+import { LocksModule, PEER } from './locks.module.js';
+
+@Module({ imports: [LocksModule], providers: [Digest] })
+class CommandModule {}
+
+void NestFactory.createApplicationContext(CommandModule).then(async (app) => {
+  await app.get(PEER).withLock('migrations', () => sleep(2_500));
+  await app.close();
+});`;
+
 const noteRun = `process.getBuiltinModule('fs').appendFileSync('runs', due.getTime() + '\\n');`;
 
 export function inNest(type: 'module' | 'commonjs'): Promise<void> {
@@ -82,6 +98,7 @@ async function underPm2(recipes: Recipes): Promise<string> {
   edit(recipes, 'src/digest.ts', ['*/15', '*']);
   edit(recipes, 'src/digest.ts', [/console\.log.*/, noteRun]);
   save(recipes, 'runs', '');
+  save(recipes, 'src/command.ts', command);
   await startProject(recipes);
   const runs = () => recipes.read('runs').split('\n').slice(0, -1).map(Number);
   const runsTwice = async (): Promise<void> => {
@@ -95,6 +112,9 @@ async function underPm2(recipes: Recipes): Promise<string> {
   await recipes.run(pm2, 'delete', 'billing');
   assert.doesNotMatch(recipes.read('home/pm2.log'), /SIGKILL/);
   assert.deepEqual(runs(), [...new Set(runs())], 'A due time ran twice');
+  const before = runs();
+  await recipes.run('bash', '-ec', 'LOCKMESH_DISCOVER=$PWD/.billing-locks node dist/command.js');
+  assert.deepEqual(runs(), before, 'A one-off command has run the job');
   return `${runs().length} runs under PM2`;
 }
 
