@@ -95,3 +95,10 @@ test.each(['lock', 'stop', 'timeout', 'async', 'microtask'] as const)(
     await expect(run).rejects.toMatchObject({ source: 'node a', cause });
   },
 );
+
+test("only an assertion in a program's request fails the run despite a catch", async () => {
+  const place: Place = ({ request }, fail) => request(fail).catch(() => {});
+  await play(place, throwCause);
+  await expect(play(place, () => assert.fail('untrue'))).rejects.toThrow('untrue');
+  await expect(play(place, () => expect(1).toBe(2))).rejects.toThrow('expected 1 to be 2');
+});
