@@ -51,13 +51,15 @@ async function correctJob(request, rows) {
   for (const account of accounts) await insertOnce(request, rows, account);
 }
 
-function scenarioOf(job, { isBusy = false, schedule = {} } = {}) {
+function scenarioOf(job, { isBusy = false, hasQueue = false, schedule = {} } = {}) {
   return async (sim) => {
     const rows = [];
     let isDone = false;
     for (const node of sim.nodes) {
       void node.run(async ({ peer, sleep }) => {
-        const request = (act, label) => sim.request(act, label);
+        const send = (act, label) => sim.request(act, label);
+        // A driver's send loop runs in the async context in which it was created.
+        const request = hasQueue ? AsyncResource.bind(send) : send;
         const work = ({ signal }) => job(request, rows, signal).then(() => (isDone = true));
         const settings = { retries: 10, catchUp: 3_600_000, ...schedule };
         peer.schedule('nightly', '0 3 * * *', work, settings);
@@ -81,6 +83,55 @@ test.each(Object.keys(jobs).flatMap((bug) => [false, true].map((isBusy) => [bug,
     await expect(run).rejects.toThrow('billed twice');
   },
 );
+
+test("an unfenced write is found behind a driver's queue", async () => {
+  const scenario = scenarioOf(jobs['an unfenced write'], { hasQueue: true });
+  const run = runSim({ ...options, seeds: tenSeeds, shrink: false }, scenario);
+  await expect(run).rejects.toThrow('billed twice');
+});
+
+test('an unfenced write is found after a catch-up that has nothing to do', async () => {
+  const run = runSim({ ...options, seeds: tenSeeds, shrink: false }, async (sim) => {
+    const rows = [];
+    let isDone = false;
+    async function work({ due, signal }) {
+      if (due < startTime) return await sim.request(() => {}, 'select 1');
+      await jobs['an unfenced write']((act, label) => sim.request(act, label), rows, signal);
+      isDone = true;
+    }
+    for (const node of sim.nodes) {
+      void node.run(({ peer }) => {
+        peer.schedule('hourly', '0 * * * *', work, { retries: 10, catchUp: 3_600_000 });
+      });
+    }
+    await sim.until(() => isDone, { timeout: 300_000 });
+    await sim.sleep(7_000);
+    assert.deepEqual(rows.toSorted(), accounts, 'billed twice');
+  });
+  await expect(run).rejects.toThrow('billed twice');
+});
+
+test('a crash is found although the job cleans up after a reset', async () => {
+  const marked = new Set();
+  const scenario = scenarioOf(async (request, rows) => {
+    for (const account of accounts) {
+      if (marked.has(account)) continue;
+      try {
+        await request(() => marked.add(account), 'update accounts');
+        await insertOnce(request, rows, account);
+      } catch (error) {
+        marked.delete(account);
+        throw error;
+      }
+    }
+  });
+  const aimed = swarm({ for: 1, kinds: ['crash'], requests: true, resets: true });
+  const run = runSim({ ...options, faults: aimed, seeds: tenSeeds, shrink: false }, (sim) => {
+    marked.clear();
+    return scenario(sim);
+  });
+  await expect(run).rejects.toThrow('billed twice');
+});
 
 test.each([false, true])('a crash between two writes is found (resets: %s)', async (resets) => {
   const marked = new Set();
