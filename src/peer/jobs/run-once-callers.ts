@@ -46,7 +46,8 @@ interface Line {
 export class Callers {
   readonly #context: JobContext;
   readonly #onEmpty: () => void;
-  readonly #lines = new Map<string, Line>();
+  /** The lines by the locks that their calls hold, or by a leader that has left its line. */
+  readonly #lines = new Map<string | Caller, Line>();
   #lastFollower = 0;
   /** The leaders that wait without a claim, because the queue was full. */
   readonly #overflow = new Set<Caller>();
@@ -58,8 +59,8 @@ export class Callers {
 
   /** Resolves once the call has a result. Calls `lead` if it is first in its line by then. */
   async join(call: Caller, lead: () => Promise<void>): Promise<void> {
-    const { holding = [], isGuess = false, signal } = call.request;
-    const key = `${isGuess} ${holding}`;
+    const { signal } = call.request;
+    const key = keyOf(call);
     const line = this.#lines.get(key) ?? { leader: call, followers: new Table() };
     if (line.leader === call) this.#lines.set(key, line);
     else await this.#follow(call, line);
@@ -76,8 +77,18 @@ export class Callers {
       }
       throw error;
     } finally {
-      this.#advance(key, line);
+      this.#advance(this.#lines.has(call) ? call : key);
     }
+  }
+
+  /**
+   * Passes the line to its next call, if the line holds locks. The work may wait for one of those
+   * locks, and only a waiting claim can reveal that deadlock.
+   */
+  onWorkStart(call: Caller): void {
+    if (!call.request.holding?.length) return;
+    this.#lines.set(call, { leader: call, followers: new Table() });
+    this.#advance(keyOf(call));
   }
 
   #follow(call: Caller, { followers }: Line): Promise<void> {
@@ -89,9 +100,10 @@ export class Callers {
     });
   }
 
-  #advance(key: string, line: Line): void {
-    const next = line.followers.firstValue()?.call;
-    if (next !== undefined) {
+  #advance(key: string | Caller): void {
+    const line = this.#lines.get(key);
+    const next = line?.followers.firstValue()?.call;
+    if (line !== undefined && next !== undefined) {
       line.leader = next;
       return next.wake?.();
     }
@@ -104,8 +116,8 @@ export class Callers {
   /** Claims the name's lock for a leader. @returns `null` if the call gets a result meanwhile */
   async claim(call: Caller): Promise<HeldLock | null> {
     const { calls, lifecycle, mesh, runtime } = this.#context;
-    // The peer has already accepted the call, and measures only one of the waits for a name.
-    const hasWaited = lifecycle.state === 'draining' || this.#lines.size > 1;
+    // The peer has already accepted the call.
+    const hasWaited = lifecycle.state === 'draining';
     const onWaiting = (withdraw: () => void): void => {
       call.wake = withdraw;
     };
@@ -123,6 +135,8 @@ export class Callers {
           this.#overflow.add(call);
           return () => this.#overflow.delete(call);
         });
+        // The next claim rejects with the reason for the close.
+        if (lifecycle.state === 'closing') return null;
       }
       if (call.result === null) throw error;
       return null;
@@ -141,6 +155,10 @@ export class Callers {
       }
     }
   }
+}
+
+function keyOf({ request: { holding = [], isGuess = false } }: Caller): string {
+  return `${isGuess} ${holding}`;
 }
 
 export function isFresh(call: Caller, result: Pick<Result, 'keepMs'>, ageMs: number): boolean {

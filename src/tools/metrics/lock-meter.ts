@@ -7,7 +7,7 @@ import { isDomException } from '../../peer/api/thrown-values.ts';
 import { refusalCodes } from '../../peer/handshake/handshake-messages.ts';
 import { HeldLock } from '../../peer/locks/held-lock.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
-import type { Meter, OccurrenceOutcome } from '../../peer/runtime/runtime.ts';
+import type { CallTraits, Meter, OccurrenceOutcome } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Input } from '../../protocol/model/input.ts';
 import type { Granted, Output } from '../../protocol/model/output.ts';
@@ -60,7 +60,6 @@ export class LockMeter implements Meter {
   readonly #handoffs: HandoffTimer;
   readonly #mesh: PeerParts['mesh'];
   readonly #waiting: PeerParts['calls']['waiting'];
-  /** Waiting calls, oldest first. */
   /** The waiting calls that count toward the longest wait, oldest first. */
   readonly #calls = new Set<{ readonly askedAt: number }>();
   #waitingCount = 0;
@@ -118,13 +117,14 @@ export class LockMeter implements Meter {
     return oldest === undefined ? 0 : this.#now() - oldest.askedAt;
   }
 
-  async measure<T>(ask: () => Promise<T>, mayWaitLong: boolean): Promise<T> {
+  async measure<T>(ask: () => Promise<T>, traits: CallTraits): Promise<T> {
     const { acquire, failures } = this.#instruments;
     const call = { askedAt: this.#now() };
     this.#waitingCount += 1;
-    if (!mayWaitLong) this.#calls.add(call);
+    if (!traits.mayWaitLong) this.#calls.add(call);
     try {
       const lock = await ask();
+      if (lock === null && traits.mayBeWithdrawn) return lock;
       if (lock === null) failures.inc({ ...this.labels, reason: 'busy' });
       else acquire.observe(this.labels, (this.#now() - call.askedAt) / 1_000);
       if (lock instanceof HeldLock) this.#onTaken(lock);

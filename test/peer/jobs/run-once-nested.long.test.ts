@@ -26,14 +26,14 @@ test('callers with different locks share a result that cannot be stored', async 
   expect(work).toHaveBeenCalledOnce();
 });
 
-test('callers with the same locks make one claim', async () => {
+test('callers with the same locks make one claim behind their work', async () => {
   const { world, a } = await meshOfThree();
   void a.withLock('outer', () => {
     return Promise.all(Array.from({ length: 20 }, () => a.runOnce('x', () => gate().opened)));
   });
   await world.advance(100);
   const { held, pending } = await world.run(a.query());
-  expect([held.length, pending.length]).toEqual([2, 0]);
+  expect([held.length, pending.length]).toEqual([2, 1]);
 });
 
 test('callers that do not fit in the queue still get the result', async () => {
@@ -60,7 +60,8 @@ test('callers that do not fit in the queue reject when the peer closes', async (
   const calls = held.map((lock) => errorOf(a.runOnce('x', () => {}, { holding: [lock] })));
   await world.advance(100);
   await world.run(a.close());
-  for (const error of await world.run(Promise.all(calls))) expect(error).toBeInstanceOf(Error);
+  for (const error of await world.run(Promise.all(calls)))
+    expect(error.code).toBe('ERR_PEER_CLOSED');
 });
 
 test.each([1, 2, 5])(
@@ -78,6 +79,21 @@ test.each([1, 2, 5])(
     expect(outcomes.filter((it) => it !== 'token')).toMatchObject([{ code: 'ERR_DEADLOCK' }]);
   },
 );
+
+test('work that needs the lock that all its callers hold is a deadlock', async () => {
+  const { world, peer } = await onePeer();
+  const holding = [await world.run(peer.acquire('account'))];
+  const work = (lock) => peer.withLock('account', () => {}, { holding: [lock] });
+  const calls = [1, 2].map(() => errorOf(peer.runOnce('x', work, { holding })));
+  expect(await world.run(Promise.race(calls), lease)).toMatchObject({ code: 'ERR_DEADLOCK' });
+});
+
+test('work that has released its lock can await close()', async () => {
+  const { world, peer } = await onePeer();
+  const work = (lock) => lock.release().then(() => peer.close({ drain: Infinity }));
+  await world.run(peer.runOnce('x', work), 2_000);
+  expect(peer.status().state).toBe('closed');
+});
 
 test('an error about a nested call shows the name that the caller passed', async () => {
   const { world, peer } = await onePeer();

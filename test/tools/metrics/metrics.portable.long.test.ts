@@ -7,7 +7,7 @@ import { nodeTimers } from '../../../src/peer/runtime/node-timers.ts';
 import { HistoryRecorder, recordPeer } from '../../../src/sim/index.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { textOf } from '../../support/sources.ts';
-import { errorOf, untilAborted, warningsOf } from '../../support/waiting.ts';
+import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
 import { meshOf, onePeer, openPeer, voterOptions } from '../../support/world.ts';
 
 async function measuredMesh(options: PeerOptions = {}) {
@@ -139,6 +139,19 @@ test("a job's wait for a permit is not the longest wait, unlike other nested wai
   await world.advance(2_000);
   expect(await of('a')).toMatchObject({ calls_waiting: 1, longest_wait_seconds: 0 });
   for (const id of 'bc') expect((await of(id)).longest_wait_seconds).toBeGreaterThan(1);
+});
+
+test('jobs that wait for the work of runOnce count as waiting, and not as failed', async () => {
+  const { world, a, of } = await measuredMesh();
+  const { open, opened } = gate();
+  const jobs = [...'xyz'].map((job) => {
+    return a.schedule(job, '0 3 1 6 *', () => a.runOnce('token', () => opened)).run();
+  });
+  await world.advance(2_000);
+  expect(await of('a')).toMatchObject({ calls_waiting: 2, longest_wait_seconds: 2 });
+  open();
+  await world.run(Promise.all(jobs));
+  expect(await of('a')).toMatchObject({ calls_waiting: 0, 'failures_total busy': 0 });
 });
 
 test('metrics show losses by reason, and a missing quorum', async () => {
