@@ -1,7 +1,7 @@
 /** Stops a schedule after each possible number of steps, on the manual clock. */
 
 import { expect, test } from 'vitest';
-import { untilAborted, warningsOf } from '../../support/waiting.ts';
+import { gate, untilAborted, warningsOf } from '../../support/waiting.ts';
 import { meshOf, meshOfThree, onePeer } from '../../support/world.ts';
 import { hour, scheduleOn, type Work } from './schedule-on.ts';
 
@@ -70,3 +70,17 @@ test.each([1, 3])(
     }
   },
 );
+
+test('a run that is due behind a long attempt starts after a reload', async () => {
+  const mesh = await onePeer({ lease: 600_000 });
+  const { open, opened } = gate();
+  const old = scheduleOn(mesh, hour, { work: () => opened, catchUp: 0 });
+  await mesh.world.advance(2 * hour + 60_000);
+  const stopping = old.stop();
+  await mesh.world.advance(hour / 2);
+  open();
+  await mesh.world.run(stopping);
+  const next = scheduleOn(mesh, hour, { catchUp: 0 });
+  await mesh.world.advance(1_000);
+  expect(next.starts).toEqual([expect.stringContaining('7200#1 at')]);
+});
