@@ -45,6 +45,8 @@ export interface OneRun {
   /** Whether real timing in PostgreSQL has mattered, so that a rerun may differ. */
   readonly hasDatabaseRace: boolean;
   readonly hasSeenRequest: boolean;
+  /** For each job without retries, the number of runs during which its node wrote. */
+  readonly writingRuns: ReadonlyMap<string, number>;
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
@@ -137,7 +139,9 @@ function whyHalted(runState: RunState, halt: Halt): string {
       'Check for a promise that never settles.',
     standstill: `Possible infinite loop: over ${tasksPerInstantMax} events ran at the same instant`,
     'task-limit': `The scenario exceeded the limit of ${tasksMax} simulated events`,
-    'time-limit': `The scenario did not finish within ${limit} of virtual time`,
+    'time-limit':
+      `The scenario did not finish within ${limit} of virtual time. ` +
+      'If it needs longer, raise the "timeout" option of the simulation.',
   };
   return whys[halt];
 }
@@ -165,6 +169,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     notices: runState.serviceChecks.notices,
     hasDatabaseRace: runState.hasDatabaseRace,
     hasSeenRequest: runState.points.hasSeenRequest,
+    writingRuns: runState.faultSchedule.writingRuns,
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,

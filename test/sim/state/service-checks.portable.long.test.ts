@@ -48,6 +48,38 @@ test.each([
   expect(notices).toEqual(Array(count).fill(expect.stringContaining('no node made a request')));
 });
 
+const aimed = { faults: swarm({ for: 1, kinds: ['pause'], requests: true }) };
+async function write({ request, sleep }) {
+  await sleep(1);
+  await request(() => {}).catch(() => {});
+}
+
+test.each([
+  [1, { nodes: 2 }],
+  [1, { nodes: 3, peer: { quorum: 'unanimous' } }],
+  [0, { nodes: 3 }],
+  [0, { nodes: ['a', 'b', { id: 'm', votes: false }] }],
+  [0, { nodes: 2, discovery: { source: 'folder' } }],
+])('there are %i notices that no node can take over with %j', async (count, options) => {
+  const notices = await simulate(write, { ...aimed, ...options });
+  expect(notices).toEqual(Array(count).fill(expect.stringContaining('no write is ever late')));
+});
+
+test.each([
+  [1, 'runs once without retries', '2 0 0 * * *', {}, write],
+  [0, 'has retries', '2 0 0 * * *', { retries: 4 }, write],
+  [0, 'runs often', 1_000, {}, write],
+  [0, 'writes nothing', '2 0 0 * * *', {}, () => {}],
+])('there are %i notices about a job that %s', async (count, _, when, options, work) => {
+  const program = (process) => {
+    process.peer.schedule('payout', when, () => work(process), options);
+    return write(process);
+  };
+  const faults = swarm({ for: 1, kinds: [], resets: true });
+  const notices = await simulate(program, { faults });
+  expect(notices).toEqual(Array(count).fill(expect.stringContaining('"payout" ran only once')));
+});
+
 test.each([
   () => createPeer({ discover: process.env.NO_SUCH_VARIABLE }),
   () => createPeer({ ...optionsFromEnv({ mesh: 'billing' }, {}) }),
