@@ -124,3 +124,60 @@ test('a recorded violation is kept if several files are merged', () => {
   const trace = sim.readTrace(sim.formatTrace(events), JSON.stringify(violation));
   expect(trace.at(-1)).toMatchObject(violation);
 });
+
+/** Moves one peer's wall clock in the records for which `isWrong` is true. */
+function withClockError(ms: number, isWrong: (event: PeerEvent) => boolean, kept = events) {
+  const lines = kept.map((event) => {
+    const { at, host, ...record } = event;
+    return JSON.stringify({ ...record, wall: record.wall + (isWrong(event) ? ms : 0) });
+  });
+  return sim.checkTrace(sim.readTrace(lines.join('\n')));
+}
+
+test('the order of rotated files does not matter', () => {
+  const lines = events.map(({ at, host, ...record }) => JSON.stringify(record));
+  const half = lines.length >> 1;
+  const trace = sim.readTrace(lines.slice(half).join('\n'), lines.slice(0, half).join('\n'));
+  expect(sim.checkTrace(trace)).toMatchObject({ findings: [], unjudged: [], grants: 3 });
+});
+
+describe('two members whose voter has no trace', () => {
+  let ofMembers: readonly PeerEvent[] = [];
+
+  beforeAll(async () => {
+    const nodes = ['voter', { id: 'b', votes: false }, { id: 'c', votes: false }];
+    const keep = (all: sim.Trace): void => {
+      ofMembers = all.filter(isPeerEvent).filter(({ peer }) => peer !== 'voter');
+    };
+    await sim.runSim({ nodes, trace: keep }, async (mesh) => {
+      for (let count = 0; count < 10; count++) {
+        await Promise.all([...'bc'].map((id) => mesh.node(id).peer.withLock('x', () => {})));
+      }
+    });
+  });
+
+  test.each([-60, -3, 3, 60])('are not accused if their clocks differ by %i ms', (ms) => {
+    const report = withClockError(ms, ({ peer }) => peer === 'c', ofMembers);
+    expect(report).toMatchObject({ findings: [], grants: 20 });
+  });
+
+  test('are accused of repeating a token', () => {
+    const lines = ofMembers.map(({ at, host, ...record }) => JSON.stringify(record));
+    const { findings } = sim.checkTrace(sim.readTrace(sameTokens(lines.join('\n'))));
+    expect(findings.map(({ check }) => check)).toContain('tokens');
+  });
+});
+
+test('a clock that was wrong only at startup causes no false second holder', async () => {
+  let all: readonly PeerEvent[] = [];
+  const keep = (trace: sim.Trace): void => {
+    all = trace.filter(isPeerEvent);
+  };
+  await sim.runSim({ peer: { lease: 3_000 }, trace: keep }, async (mesh) => {
+    await mesh.node('a').peer.acquire('x');
+    mesh.partition([['a']]);
+    await mesh.node('b').peer.acquire('x');
+  });
+  const isWrong = ({ peer, type }: PeerEvent) => peer === 'a' && type === 'start';
+  expect(withClockError(2_000, isWrong, all).findings).toEqual([]);
+});
