@@ -63,6 +63,8 @@ class FunctionSink implements TraceSink {
   async close(): Promise<void> {}
 }
 
+const typicalRecordBytes = 500;
+
 /** Writes one line of JSON per record, and stops at the stream's first error. */
 class StreamSink implements TraceSink {
   onTrouble: (error: unknown) => void = () => {};
@@ -111,7 +113,10 @@ class StreamSink implements TraceSink {
   }
 
   #noteBacklog(): void {
-    const isBehind = this.#stream.writableLength > this.#backlogBytesMax;
+    // An object stream counts records instead of bytes.
+    const { writableLength, writableObjectMode } = this.#stream;
+    const bytes = writableObjectMode ? writableLength * typicalRecordBytes : writableLength;
+    const isBehind = bytes > this.#backlogBytesMax;
     if (isBehind && !this.#isBehind) {
       const why = 'trace records are being dropped because the file or stream is too slow';
       this.onTrouble(

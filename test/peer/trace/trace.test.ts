@@ -131,17 +131,20 @@ describe('a file', () => {
 });
 
 describe('a stream', () => {
-  test('that does not drain loses records, and blocks no caller', async () => {
-    const stuck = new Writable({ write: () => {} });
-    const limits = { traceBacklogBytesMax: 65_536 };
-    const peer = await createPeer({ trace: stuck, logger: false, limits });
-    const warnings = warningsOf(peer);
-    for (let count = 0; count < 400; count++) await (await peer.acquire('x')).release();
-    await peer.close();
-    await nextTurn();
-    expect(stuck.writableLength).toBeLessThan(70_000);
-    expect(warnings.map(({ type }) => type)).toEqual(['trace']);
-  });
+  test.each([false, true])(
+    'that does not drain loses records (objects: %s)',
+    async (objectMode) => {
+      const stuck = new Writable({ objectMode, write: () => {} });
+      const limits = { traceBacklogBytesMax: 65_536 };
+      const peer = await createPeer({ trace: stuck, logger: false, limits });
+      const warnings = warningsOf(peer);
+      for (let count = 0; count < 400; count++) await (await peer.acquire('x')).release();
+      await peer.close();
+      await nextTurn();
+      expect(stuck.writableLength).toBeLessThan(objectMode ? 200 : 70_000);
+      expect(warnings.map(({ type }) => type)).toEqual(['trace']);
+    },
+  );
 
   test('that fails causes a warning, and does not crash the process', async () => {
     const failing = new Writable({
