@@ -48,7 +48,7 @@ test.each([
   expect(notices).toEqual(Array(count).fill(expect.stringContaining('no node made a request')));
 });
 
-const aimed = { faults: swarm({ for: 1, kinds: ['pause'], requests: true }) };
+const aimed = { faults: swarm({ for: 600_000, kinds: ['pause'], requests: true }) };
 async function write({ request, sleep }) {
   await sleep(1);
   await request(() => {}).catch(() => {});

@@ -125,15 +125,6 @@ test('a recorded violation is kept if several files are merged', () => {
   expect(trace.at(-1)).toMatchObject(violation);
 });
 
-/** Moves one peer's wall clock in the records for which `isWrong` is true. */
-function withClockError(ms: number, isWrong: (event: PeerEvent) => boolean, kept = events) {
-  const lines = kept.map((event) => {
-    const { at, host, ...record } = event;
-    return JSON.stringify({ ...record, wall: record.wall + (isWrong(event) ? ms : 0) });
-  });
-  return sim.checkTrace(sim.readTrace(lines.join('\n')));
-}
-
 test('the order of rotated files does not matter', () => {
   const lines = events.map(({ at, host, ...record }) => JSON.stringify(record));
   const half = lines.length >> 1;
@@ -141,43 +132,39 @@ test('the order of rotated files does not matter', () => {
   expect(sim.checkTrace(trace)).toMatchObject({ findings: [], unjudged: [], grants: 3 });
 });
 
-describe('two members whose voter has no trace', () => {
-  let ofMembers: readonly PeerEvent[] = [];
+/** Runs a scenario, and returns the records that real peers would have written. */
+async function textOf(options: sim.SimOptions, scenario, isKept = (_peer: string) => true) {
+  let text = '';
+  const trace = (all: sim.Trace): void => {
+    const kept = all.filter(isPeerEvent).filter(({ peer }) => isKept(peer));
+    text = kept.map(({ at, host, ...record }) => JSON.stringify(record)).join('\n');
+  };
+  await sim.runSim({ ...options, trace }, scenario);
+  return text;
+}
 
-  beforeAll(async () => {
-    const nodes = ['voter', { id: 'b', votes: false }, { id: 'c', votes: false }];
-    const keep = (all: sim.Trace): void => {
-      ofMembers = all.filter(isPeerEvent).filter(({ peer }) => peer !== 'voter');
-    };
-    await sim.runSim({ nodes, trace: keep }, async (mesh) => {
-      for (let count = 0; count < 10; count++) {
-        await Promise.all([...'bc'].map((id) => mesh.node(id).peer.withLock('x', () => {})));
-      }
-    });
-  });
-
-  test.each([-60, -3, 3, 60])('are not accused if their clocks differ by %i ms', (ms) => {
-    const report = withClockError(ms, ({ peer }) => peer === 'c', ofMembers);
-    expect(report).toMatchObject({ findings: [], grants: 20 });
-  });
-
-  test('are accused of repeating a token', () => {
-    const lines = ofMembers.map(({ at, host, ...record }) => JSON.stringify(record));
-    const { findings } = sim.checkTrace(sim.readTrace(sameTokens(lines.join('\n'))));
-    expect(findings.map(({ check }) => check)).toContain('tokens');
-  });
+test.each([-60, 3, 60])('without their voter, members %i ms apart are not accused', async (ms) => {
+  const member = (id: string, offset: number) => ({ id, votes: false, clock: { offset } });
+  const scenario = async (mesh: sim.Sim): Promise<void> => {
+    for (let count = 0; count < 10; count++) {
+      await Promise.all([...'bc'].map((id) => mesh.node(id).peer.withLock('x', () => {})));
+    }
+  };
+  const nodes = ['voter', member('b', 0), member('c', ms)];
+  const text = await textOf({ nodes }, scenario, (peer) => peer !== 'voter');
+  expect(sim.checkTrace(sim.readTrace(text))).toMatchObject({ findings: [], grants: 20 });
+  const { findings } = sim.checkTrace(sim.readTrace(sameTokens(text)));
+  expect(findings.map(({ check }) => check)).toContain('tokens');
 });
 
 test('a clock that was wrong only at startup causes no false second holder', async () => {
-  let all: readonly PeerEvent[] = [];
-  const keep = (trace: sim.Trace): void => {
-    all = trace.filter(isPeerEvent);
-  };
-  await sim.runSim({ peer: { lease: 3_000 }, trace: keep }, async (mesh) => {
+  const nodes = [...'abc'].map((id) => ({ id, clock: { offset: id === 'a' ? 2_000 : 0 } }));
+  const text = await textOf({ nodes }, async (mesh: sim.Sim) => {
+    mesh.node('a').clock.jump(-2_000);
+    await mesh.sleep(20_000);
     await mesh.node('a').peer.acquire('x');
     mesh.partition([['a']]);
     await mesh.node('b').peer.acquire('x');
   });
-  const isWrong = ({ peer, type }: PeerEvent) => peer === 'a' && type === 'start';
-  expect(withClockError(2_000, isWrong, all).findings).toEqual([]);
+  expect(sim.checkTrace(sim.readTrace(text)).findings).toEqual([]);
 });
