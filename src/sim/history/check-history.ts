@@ -15,6 +15,7 @@ export interface CheckHistoryOptions extends Partial<HistoryModel> {
   /**
    * Maximum number of states to search, where a state is one possible outcome of a set of
    * concurrent operations. If the check reaches this limit, it gives up with the verdict `unknown`.
+   * It also gives up before it would run out of memory.
    *
    * @default 2_000_000
    */
@@ -74,11 +75,12 @@ export function checkHistory(
     if (result.found === 'none') {
       return explain(history, new Minimizer(moves, result, rules).run(), rules.name);
     }
-    if (result.found === 'budget') {
+    if (result.found !== 'order') {
+      const fix = result.found === 'budget' ? 'the "budget" option' : "Node's --max-old-space-size";
       reason ??=
         `the search reached its limit at operation ${result.move.index + 1}, because the ` +
         'history has too many overlapping or unfinished operations. To search further, ' +
-        'increase the "budget" option.';
+        `increase ${fix}.`;
     }
   }
   if (reason !== undefined) return { verdict: 'unknown', ...summary, reason };

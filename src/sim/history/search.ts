@@ -20,6 +20,7 @@
  * equally happen later. A read happens as soon as it is legal.
  */
 
+import { getHeapStatistics } from 'node:v8';
 import type { LockRules } from './lock-rules.ts';
 import { type Blocker, insert, isNeededBefore, LockTable } from './lock-table.ts';
 import { isCertain, type Move } from './moves.ts';
@@ -34,7 +35,7 @@ export interface Stuck {
 
 export type SearchResult =
   | { readonly found: 'order' }
-  | { readonly found: 'budget'; readonly move: Move }
+  | { readonly found: 'budget' | 'memory'; readonly move: Move }
   | Stuck;
 
 /** The number of configurations that may still be created. Several searches can share a budget. */
@@ -49,6 +50,15 @@ interface Configuration {
   readonly held: readonly Move[];
 }
 
+/** Approximate memory for a configuration and its key, and for each move in it. */
+const configurationBytes = { base: 250, perMove: 20 };
+
+/** The share of the free heap for one step. The previous step's configurations need as much. */
+const heapShare = 1 / 3;
+
+/** At `configurationBytes.base` each, a step's keys then still fit in a `Set`. */
+const stepBytesMax = 4e9;
+
 /** A search for a legal order. Each instance can run only once. */
 export class Search {
   readonly #rules: LockRules;
@@ -58,6 +68,10 @@ export class Search {
   readonly #openWrites = new Set<Move>();
   readonly #openReads = new Set<Move>();
   #configurations: readonly Configuration[] = [{ done: [], held: [] }];
+  /** Determined at the first branch, because most searches have none. */
+  #bytesMax: number | undefined;
+  /** The memory that the current step may still use. */
+  #bytesLeft = 0;
 
   constructor(rules: LockRules, budget: Budget) {
     this.#rules = rules;
@@ -76,7 +90,7 @@ export class Search {
         (isRead(next) ? this.#openReads : this.#openWrites).add(next);
       }
       const placed = this.#place(move);
-      if (placed === null) return { found: 'budget', move };
+      if (placed === null) return { found: this.#bytesLeft < 0 ? 'memory' : 'budget', move };
       if (placed.length === 0) return this.#stuckAt(move);
       this.#configurations = placed;
       this.#settle(move);
@@ -89,7 +103,7 @@ export class Search {
     return { found: 'order' };
   }
 
-  /** Returns the configurations in which `move` has happened, or `null` if the budget is spent. */
+  /** Returns the configurations in which `move` has happened, or `null` at a limit. */
   #place(move: Move): readonly Configuration[] | null {
     const predecessors = this.#predecessorsOf(move);
     const [only, another] = this.#configurations;
@@ -102,6 +116,8 @@ export class Search {
 
   /** Tries every order of every subset of `predecessors` before `move`. */
   #branch(move: Move, predecessors: readonly Move[]): readonly Configuration[] | null {
+    this.#bytesMax ??= Math.min(heapShare * freeHeapBytes(), stepBytesMax);
+    this.#bytesLeft = this.#bytesMax;
     const placed: Configuration[] = [];
     const placedKeys = new Set<string>();
     const seenKeys = new Set<string>();
@@ -109,7 +125,7 @@ export class Search {
     for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
       const afterMove = this.#apply(move, at);
       if (afterMove !== null && addNew(placedKeys, afterMove)) {
-        if (!this.#spend()) return null;
+        if (!this.#spend(afterMove)) return null;
         placed.push(afterMove);
       }
       if (afterMove === at) continue;
@@ -118,7 +134,7 @@ export class Search {
         if (after === null || after === at) continue;
         const reached = this.#applyReads(after);
         if (!addNew(seenKeys, reached)) continue;
-        if (!this.#spend()) return null;
+        if (!this.#spend(reached)) return null;
         stack.push(reached);
       }
     }
@@ -157,9 +173,11 @@ export class Search {
     return at;
   }
 
-  #spend(): boolean {
+  #spend({ done, held }: Configuration): boolean {
+    const { base, perMove } = configurationBytes;
     this.#budget.left -= 1;
-    return this.#budget.left >= 0;
+    this.#bytesLeft -= base + perMove * (done.length + held.length);
+    return this.#budget.left >= 0 && this.#bytesLeft >= 0;
   }
 
   /** Removes a move that has happened in every configuration from the open moves. */
@@ -182,12 +200,16 @@ export class Search {
 
 /** Adds the key of a configuration. Returns whether the key is new. */
 function addNew(keys: Set<string>, { done, held }: Configuration): boolean {
-  let key = '';
-  for (const { index } of done) key += `${index} `;
-  key += '|';
-  for (const { index, isShared } of held) key += isShared ? `${index}s ` : `${index} `;
+  // `join` builds a flat string. Concatenation would keep a node for each part.
+  const heldKeys = held.map(({ index, isShared }) => (isShared ? `${index}s` : index));
+  const key = [...done.map(({ index }) => index), '|', ...heldKeys].join(' ');
   const { size } = keys;
   return keys.add(key).size > size;
+}
+
+function freeHeapBytes(): number {
+  const { heap_size_limit: limit, used_heap_size: used } = getHeapStatistics();
+  return limit - used;
 }
 
 function isRead({ kind }: Move): boolean {

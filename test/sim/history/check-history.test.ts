@@ -34,6 +34,18 @@ const rows: [string, History, HistoryOperation, HistoryOperation, CheckHistoryOp
   ['a grant waits for the release', released, grant('b', 6), grant('b', 2)],
   ['a grant may happen at its return', released, grant('b', 2, { return: 9 }), grant('b', 2)],
   ['a lock is not reentrant', released, grant('a', 6), grant('a', 2)],
+  [
+    "only a downgraded lock's client shares its token",
+    downgraded,
+    share('a', 6, { token: 5, hold: 'nested' }),
+    share('b', 6, { token: 5 }),
+  ],
+  [
+    "a downgraded lock's token is stale after the next writer",
+    [...downgraded, release('a', 10), grant('b', 12, { token: 6 }), release('b', 14)],
+    share('a', 16, { token: 7, hold: 'nested' }),
+    share('a', 16, { token: 5, hold: 'nested' }),
+  ],
   ['names are independent', held, grant('b', 2, { names: ['y'] }), grant('b', 2, both)],
   ['a release needs a lock', [], release('a', 0, gone), release('a', 0)],
   ['a held lock is not gone', held, release('a', 2), release('a', 2, gone)],
@@ -197,4 +209,14 @@ test.each([look, downgrade])('a call at the time of a new grant may use the old 
   ];
   expect(checkHistory(history).verdict).toBe('ok');
   expect(checkHistory(history.toReversed()).verdict).toBe('ok');
+});
+
+test('a history with tokens needs no search although clock skew makes all operations overlap', () => {
+  const history = Array.from({ length: 200 }, (_, at) => [
+    grant(`c${at}`, at, { return: at + 100, token: at }),
+    release(`c${at}`, at + 1, { return: at + 101 }),
+  ]).flat();
+  expect(checkHistory(history, { budget: 0 }).verdict).toBe('ok');
+  const stale = history.with(0, { ...history[0], token: 1_000 });
+  expect(checkHistory(stale, { budget: 1_000 }).verdict).toBe('illegal');
 });

@@ -157,3 +157,23 @@ test.each(['grant', 'release'])('a pause just before recording a %s is legal', a
   await lock.release();
   expect(checkHistory(recorder.operations).verdict).toBe('ok');
 });
+
+test('a repeated name is recorded once, as the peer locks it', async () => {
+  await record('ok', async ({ a, recorder }) => {
+    await a.withLock(['x', { name: 'x' }], () => {});
+    expect(recorder.operations[0].names).toEqual(['x']);
+  });
+});
+
+test('a reader that is nested in a downgraded lock is legal', async () => {
+  await record('ok', async ({ a, b, sim }) => {
+    let next: Promise<void> | undefined;
+    await a.withLock('x', async (lock) => {
+      next = b.withLock('x', () => {});
+      await sim.sleep(50);
+      await lock.downgrade();
+      expect(await a.withLock('x', ({ token }) => token, { mode: 'shared' })).toBe(lock.token);
+    });
+    await next;
+  });
+});
