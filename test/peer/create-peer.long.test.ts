@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../examples/service/free-ports.ts';
 import { createPeer, type Peer, type PeerOptions } from '../../src/peer/index.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { createTestPeer } from '../support/real-peers.ts';
 
 const ids = ['a', 'b', 'c'];

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../examples/service/free-ports.ts';
+import { freePorts } from './free-ports.ts';
 
 /** Debian does not put the server's programs in PATH. */
 const debianRoot = '/usr/lib/postgresql';

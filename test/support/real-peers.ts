@@ -7,9 +7,9 @@
 import { createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
-import { freePorts } from '../../examples/service/free-ports.ts';
 import { createPeer, type Peer, type PeerOptions, type PeerWarning } from '../../src/peer/index.ts';
 import { eventually, soon } from './eventually.ts';
+import { freePorts } from './free-ports.ts';
 import { warningsOf } from './waiting.ts';
 
 /** Has no spaces, because a line with spaces in a secret file is rejected as a comment. */

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createPeer, type Peer, type PeerOptions } from 'lockmesh';
-import { freePorts } from '../../examples/service/free-ports.ts';
+import { freePorts } from './free-ports.ts';
 
 export const secret = 'the secret: öf the mesh';
 

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { freePorts } from '../../examples/service/free-ports.ts';
 import type { Connection, Listener } from '../../src/peer/runtime/transport.ts';
 import type { WebSocketTransport } from '../../src/peer/sockets/websocket-transport.ts';
+import { freePorts } from './free-ports.ts';
 import { Recorder } from './transport-suite.ts';
 
 export const loopback: { readonly host: string; readonly port: number } = {

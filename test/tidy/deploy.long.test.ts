@@ -6,8 +6,8 @@
 
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../examples/service/free-ports.ts';
 import { createPeer } from '../../src/peer/create-peer.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { filesIn, textOf } from '../support/sources.ts';
 import { until } from '../support/until.ts';
 import { edit } from '../system/recipes/frameworks.ts';

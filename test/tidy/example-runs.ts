@@ -10,10 +10,10 @@ import type { Peer, PeerOptions } from 'lockmesh';
 import type { DiscoverObserverOptions, ObserverOptions } from 'lockmesh/observer';
 import ts from 'typescript';
 import * as vitest from 'vitest';
-import { freePorts } from '../../examples/service/free-ports.ts';
 import * as simFastCheck from '../../src/sim/fast-check.ts';
 import * as sim from '../../src/sim/index.ts';
 import * as simVitest from '../../src/sim/vitest.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { root } from '../support/sources.ts';
 
 /** Declares the names that the examples use without declaring. docs/api/README.md explains them. */

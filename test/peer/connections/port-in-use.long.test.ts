@@ -4,8 +4,8 @@ import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 async function setUp() {
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-port-'));

@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { eventually, soon } from '../../support/eventually.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import {
   expectNoMesh,
   expectOneMesh,

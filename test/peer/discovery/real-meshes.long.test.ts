@@ -4,8 +4,8 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { eventually, soon } from '../../support/eventually.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import {
   expectOneMesh,
   foundedAt,

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { RealWorker } from '../discovery/real-workers.ts';
 
 const line = "createPeer({ discover: '~/.my-app-locks' }) in each worker";

@@ -4,9 +4,9 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import type { Lock, Peer } from '../../../src/peer/index.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 const pem = (name: string) =>
   readFileSync(new URL(`../../support/certificates/${name}.pem`, import.meta.url), 'utf8');

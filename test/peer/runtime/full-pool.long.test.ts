@@ -5,8 +5,8 @@ import { closeSync, constants, openSync, read, readFileSync, writeSync } from 'n
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { decode } from '../../../src/peer/codec/codec.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { startPeer } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import type { TraceRecord } from '../../../src/peer/api/trace-record.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { readTrace } from '../../../src/sim/trace/read-trace.ts';
 import { isPeerEvent, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { checkTrace } from '../../support/rule-checks/with-rules.ts';
 
 const files = new Map<string, string[]>();

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { register, schema } from '../../../examples/deploy/postgres-discovery.mjs';
-import { freePorts } from '../../../examples/service/free-ports.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { nobody, startPostgres } from '../../support/postgres.ts';
 
 const addresses = ['10.0.0.1:7400', '10.0.0.2:7400', '10.0.0.3:7400'];

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { type Environment, type Recipes, terminate } from './recipes.ts';
 
 /** What a manifest says of one container. */

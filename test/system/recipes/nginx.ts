@@ -7,8 +7,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { createPeer } from '../../../src/peer/index.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { projectRoot } from '../../support/project-root.ts';
 
 const ids = ['a', 'b', 'c'];

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../../examples/service/free-ports.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { Site, secret, signIn } from '../../support/site.ts';
 import { nginxConfig } from './nginx.ts';
 

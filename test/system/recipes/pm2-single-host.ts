@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { freePorts } from '../../../examples/service/free-ports.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { Logbook, seconds } from '../processes/discovery/logbook.ts';
 import type { Load } from '../processes/discovery/probe.ts';
 import { pm2, withPm2 } from './pm2.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { createObserver } from '../../../src/tools/observer/index.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { until } from '../../support/until.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
 import { answers, pay, Recipes, secret } from './recipes.ts';

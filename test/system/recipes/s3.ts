@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { freePorts } from '../../../examples/service/free-ports.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { compileFolder } from './frameworks.ts';
 import { libraryExample, Recipes } from './recipes.ts';
 

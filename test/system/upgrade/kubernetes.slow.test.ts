@@ -3,9 +3,9 @@
 import { rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import * as today from '../../../src/peer/index.ts';
 import { eventually } from '../../support/eventually.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { mockApi, pod, pods } from '../../support/mock-kubernetes.ts';
 import { secret, untilSettled } from '../../support/real-peers.ts';
 import { build, releases, supports } from '../../support/released.ts';

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { inspect } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { ConfigError, createPeer } from '../../../src/peer/index.ts';
 import { type Environment, optionsFromEnv } from '../../../src/tools/env/index.ts';
 import { variables } from '../../../src/tools/env/variables.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 const locks = resolve('/run/pay');

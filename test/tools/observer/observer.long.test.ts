@@ -4,13 +4,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { freePorts } from '../../../examples/service/free-ports.ts';
 import { createPeer, type Peer, type PeerOptions } from '../../../src/peer/index.ts';
 import {
   createObserver,
   type Observer,
   type ObserverOptions,
 } from '../../../src/tools/observer/index.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { textOf } from '../../support/sources.ts';
 import { errorOf, warningsOf } from '../../support/waiting.ts';
 

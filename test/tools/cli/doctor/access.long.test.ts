@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs';
 import { createServer, type ServerOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../../../examples/service/free-ports.ts';
 import { createPeer, type PeerOptions } from '../../../../src/peer/index.ts';
 import { WebSocketTransport } from '../../../../src/peer/sockets/websocket-transport.ts';
 import { withObserver } from '../../../../src/tools/cli/connect.ts';
 import { createObserver, observePeer } from '../../../../src/tools/observer/index.ts';
 import { findingsOf } from '../../../../src/tools/report/findings.ts';
+import { freePorts } from '../../../support/free-ports.ts';
 
 const host = '127.0.0.1';
 const timeout = 20_000;

@@ -1,4 +1,4 @@
-/** Finds free ports for the example's processes. */
+/** Finds free ports for a test's peers and servers. */
 
 import { createServer } from 'node:net';
 

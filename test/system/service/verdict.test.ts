@@ -1,7 +1,7 @@
-/** The check in examples/service detects each kind of inconsistency in the database. */
+/** The payment service's check detects each kind of inconsistency in the database. */
 
 import { expect, test } from 'vitest';
-import { type Book, findTroubles, type Run } from '../../../examples/service/verdict.ts';
+import { type Book, findTroubles, type Run } from './verdict.ts';
 
 const run: Run = {
   confirmed: new Set(['p1', 'p2']),
