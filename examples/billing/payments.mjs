@@ -30,5 +30,6 @@ async function commit({ id, payer, payee, amount, memo }, token) {
   const { rows } = await sql`
     insert into payments select ${id}, id, ${payee}, ${amount}, ${memo} from accounts
     where id = ${payer} and fence = ${token} for update returning id`.execute(db);
+  // The fence has rejected the insert, so this payment is safe to retry.
   if (rows.length === 0) throw Object.assign(new Error('The lock was lost'), { statusCode: 503 });
 }

@@ -34,7 +34,7 @@ async function postPrices({ peer, request, sleep }: SimProcess, board: Board): P
 
 const options = { nodes: 3, seeds: 10, peer: { lease: 1_000 }, faults: swarm({ for: 20_000 }) };
 
-simTest('no leader posts once another has been elected', options, async (sim) => {
+simTest('an old holder never posts after a newer one', options, async (sim) => {
   const board = new Board();
   for (const node of sim.nodes) {
     void node.run(async (process) => {
