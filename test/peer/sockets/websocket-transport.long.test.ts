@@ -4,8 +4,8 @@
  */
 
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { afterEach, describe, expect, test } from 'vitest';
+import { createServer, Server } from 'node:http';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { ConfigError } from '../../../src/peer/api/errors.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -22,6 +22,13 @@ describeTransport('WebSocketTransport', async () => ({
 describe('WebSocketTransport', () => {
   const cleanups = new Cleanups();
   afterEach(() => cleanups.run());
+
+  test('listens although the host takes over the first HTTP server, as Passenger does', async () => {
+    Server.prototype.listen = () => expect.unreachable('The host has taken the server');
+    onTestFinished(() => void delete Server.prototype.listen);
+    const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));
+    expect(listener.url).toMatch(/^ws:\/\/127\.0\.0\.1:\d+/);
+  });
 
   test('reports that a port is in use, and suggests a fix', async () => {
     const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));
