@@ -196,6 +196,7 @@ describe('createPeer rejects', () => {
           'If only lockmesh uses the directory, run chmod 700',
       ),
     ],
+    [0o2770, /run chmod 700.* fsGroupChangePolicy: OnRootMismatch/],
     [0o1777, /is writable by other users \(mode 777\)\. Use a dedicated directory/],
   ])('a directory with the mode %d, and leaves it unchanged', async (mode, message) => {
     const folder = temporaryFolder();
@@ -243,6 +244,7 @@ describe('createPeer rejects', () => {
   test.runIf(process.platform === 'linux')('a directory on NFS', async () => {
     const folder = temporaryFolder();
     mountAs(0x6969);
+    chmodSync(folder, 0o777); // such a mount often ignores chmod
     await expectRefusal(folder, /is on a network file system \(NFS\).* Choose a local directory/);
   });
 });
