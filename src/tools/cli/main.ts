@@ -17,8 +17,8 @@ program
   .catch(fail)
   .then(() => {
     // Force an exit on Windows, where Node cannot cancel a dial to a paused peer and would wait
-    // 30 s for it.
-    if (process.platform !== 'win32') return;
+    // 30 s for it. Also after `run`, because a timer of a preloaded module would keep it running.
+    if (process.platform !== 'win32' && words[0] !== 'run') return;
     process.stdout.write('', () => process.stderr.write('', () => process.exit()));
   });
 

@@ -134,6 +134,27 @@ test('if SIGINT kills the command, it also kills lockmesh run, so a script stops
   expect(await peer.tryAcquire('job')).not.toBeNull();
 });
 
+test("a second Ctrl-C stops a script's background commands, which ignore SIGINT", async () => {
+  const { peer, env } = await startService();
+  const job = startJob('sleep 60 & echo runs; wait', env);
+  await job.until('runs');
+  job.child.kill('SIGINT');
+  await sleep(1_000);
+  job.child.kill('SIGINT');
+  await job.ended;
+  expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('a timer in a preloaded module does not keep lockmesh run alive', async () => {
+  const { env } = await startService();
+  const timer = encodeURIComponent('setInterval(() => {}, 1_000)');
+  const job = startJob('exit 7', {
+    ...env,
+    NODE_OPTIONS: `--import=data:text/javascript,${timer}`,
+  });
+  expect((await job.ended).code).toBe(7);
+});
+
 test('a steal kills the command and its children before the next grant', async () => {
   const { peer, env } = await startService();
   const job = startJob(stubborn, env);
