@@ -42,11 +42,6 @@ export class ChangeWatch {
     return this.#linking !== undefined;
   }
 
-  /** Whether this peer has no quorum, but delays reporting that while it is linking. */
-  get awaitsQuorum(): boolean {
-    return this.isLinking && this.#isQuorumMissing;
-  }
-
   /** Called after the peer adopts a state. */
   onState(): void {
     const { mesh, options, runtime } = this.#context;
@@ -97,7 +92,8 @@ export class ChangeWatch {
     // A state loaded from the state file does not trigger `onState`.
     if (state.foundedAt) this.#lastBootstrapped ??= state;
     this.#isQuorumMissing = !isPresent;
-    if (!this.awaitsQuorum) this.#listener.onQuorum(isPresent);
+    // A missing quorum is reported only once this peer has had time to link.
+    if (isPresent || !this.isLinking) this.#listener.onQuorum(isPresent);
   }
 
   close(): void {
