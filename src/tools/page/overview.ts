@@ -7,9 +7,10 @@ import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';
 import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
+import { formatTime } from '../report/text.ts';
 import type { History } from './history.ts';
 import { describeQueue, describeRow } from './locks.ts';
-import type { Discovery, Incident, MapPeer, Overview, Voter } from './snapshot.ts';
+import type { Discovery, Incident, MapPeer, Overview, Timed, Voter } from './snapshot.ts';
 
 const incidentsMax = 6;
 const addressesMax = 10;
@@ -33,6 +34,8 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
   };
   return {
     at: locks.at,
+    time: formatTime(locks.at),
+    timeZone: timeZoneName(),
     mesh: printable(report.mesh.name),
     from: printable(report.from),
     health: tone === 'bad' || tone === 'warning' ? tone : 'good',
@@ -51,9 +54,21 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     voters: voterRows(report).map(describeVoter),
     members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
     faults: findingsOf(report),
-    handOvers: history.handoffs,
-    incidents: findIncidents(report),
+    handOvers: history.handoffs.map((event) => withTime(event, locks.at)),
+    incidents: findIncidents(report).map((event) => withTime(event, locks.at)),
   };
+}
+
+function withTime<Event extends { readonly at: number }>(event: Event, now: number): Timed<Event> {
+  const { at } = event;
+  const isRecent = now - at < 24 * 3_600_000;
+  return { ...event, time: isRecent ? formatTime(at) : new Date(at).toDateString().slice(4, 10) };
+}
+
+/** Returns a name such as `Europe/Berlin`, or an offset if the zone has no name. */
+function timeZoneName(): string {
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  return timeZone && timeZone !== 'Etc/Unknown' ? timeZone : new Date().toTimeString().slice(9, 17);
 }
 
 function discoveryOf(report: MeshReport): Discovery | null {

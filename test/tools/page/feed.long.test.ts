@@ -29,6 +29,14 @@ test('100 tabs with different searches cause one query to a small mesh', async (
   expect(tabs[0]?.chosen?.why).toBe('This lock is free.');
 });
 
+test("all times are in the server's time zone, which the snapshot names", async () => {
+  vi.stubEnv('TZ', 'Asia/Tokyo');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { feed } = await startFeed();
+  const { at, time, timeZone } = await feed.snapshot({ search: '', lock: '' });
+  expect(time).toBe(new Date(at).toLocaleTimeString('en-GB', { timeZone }));
+});
+
 test('no lock is reported as free while a voter is missing', async () => {
   const { feed, peers } = await startFeed();
   await peers[2].close();

@@ -1,12 +1,9 @@
 /** Renders the dashboard's lists of recent lock handoffs and incidents. */
 
-import { formatTime } from '../../report/text.ts';
 import type { Overview } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
-const dayMs = 24 * 60 * 60_000;
-
-export function Handoffs({ handOvers: handoffs, at: now }: Overview) {
+export function Handoffs({ handOvers: handoffs }: Overview) {
   return (
     <section class="card events hand-overs" aria-label="Handoffs">
       <h2>
@@ -14,9 +11,9 @@ export function Handoffs({ handOvers: handoffs, at: now }: Overview) {
       </h2>
       {handoffs.length === 0 && <p class="dim">No handoffs seen yet.</p>}
       <ol>
-        {handoffs.map(({ at, name, from, to }) => (
+        {handoffs.map(({ at, name, from, time, to }) => (
           <li key={`${at} ${name}`}>
-            <Time at={at} now={now} />
+            <time>{time}</time>
             <code>{name}</code>
             <span>
               <span class="dim">{from} →</span> {to}
@@ -28,26 +25,20 @@ export function Handoffs({ handOvers: handoffs, at: now }: Overview) {
   );
 }
 
-export function Incidents({ incidents, at: now }: Overview) {
+export function Incidents({ incidents }: Overview) {
   return (
     <section class="card events" aria-label="Lost locks and warnings">
       <h2>Lost locks and warnings</h2>
       {incidents.length === 0 && <p class="dim">No lost locks or warnings reported.</p>}
       <ol>
-        {incidents.map(({ at, health, text }, index) => (
+        {incidents.map(({ health, text, time }, index) => (
           <li key={index}>
-            <Time at={at} now={now} />
+            <time>{time}</time>
             <Sign health={health} />
             <span>{text}</span>
           </li>
         ))}
       </ol>
     </section>
-  );
-}
-
-function Time({ at, now }: { at: number; now: number }) {
-  return (
-    <time>{now - at < dayMs ? formatTime(at) : new Date(at).toDateString().slice(4, 10)}</time>
   );
 }

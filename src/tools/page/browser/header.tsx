@@ -1,7 +1,6 @@
 /** Renders the dashboard's header, tab title and connection error notice. */
 
 import { describeList } from '../../../peer/api/words.ts';
-import { formatTime } from '../../report/text.ts';
 import { Sign } from './sign.tsx';
 import type { Latest } from './use-snapshot.ts';
 
@@ -22,7 +21,7 @@ export function Header(props: Latest & { isPaused: boolean; onPause(): void }) {
             {snapshot.mesh} <span class="dim">seen from {snapshot.from}</span>
           </span>
           <span class={`freshness ${state}`}>
-            {state} at {formatTime(snapshot.at)}
+            {state} at {snapshot.time} {snapshot.timeZone}
           </span>
           <button type="button" onClick={onPause}>
             {isPaused ? 'Resume' : 'Pause'}
@@ -41,7 +40,7 @@ export function Failure({ snapshot, failure }: Latest) {
       <Sign health="bad" />
       <p>
         <b>{failure}</b>
-        {snapshot && `The data below is from ${formatTime(snapshot.at)}. `}
+        {snapshot && `The data below is from ${snapshot.time}. `}
         Retrying automatically.
         {others.length > 0 && ` You can also query ${describeList(others)}.`}
       </p>
