@@ -157,7 +157,7 @@ export class Callers {
   }
 }
 
-function keyOf({ request: { holding = [], isGuess = false } }: Caller): string {
+function keyOf({ request: { holding = [], isGuess } }: Caller): string {
   return `${isGuess} ${holding}`;
 }
 
