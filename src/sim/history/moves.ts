@@ -116,8 +116,8 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
 }
 
 /**
- * Returns a function that gives each grant's position in the token order. A reader that is nested in
- * a downgraded lock shares that lock's token, so it comes just after that lock.
+ * Returns a function that gives each grant's position in the token order. A reader that is nested
+ * in a downgraded lock shares that lock's token, so it comes just after that lock.
  */
 function tokensIn(history: readonly HistoryOperation[]): (of: HistoryOperation) => number | null {
   const downgraded = new Set(history.filter(({ op }) => op === 'downgrade').map(holdOf));

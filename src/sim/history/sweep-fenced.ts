@@ -1,7 +1,7 @@
 /**
- * Checks a history with fencing tokens in a single pass, by placing its holds in token order, each as
- * early as possible. Tokens fix the order of conflicting grants. Unlike the pass in sweep.ts, this
- * therefore also works for downgrades, and for an end that overlaps its grant, as with clock skew.
+ * Checks a history with fencing tokens in a single pass, by placing its holds in token order, each
+ * as early as possible. Tokens fix the order of conflicting grants. Unlike the pass in sweep.ts,
+ * this also works for downgrades, and for an end that overlaps its grant, as with clock skew.
  */
 
 import { Highest, type Ranked } from './lock-table.ts';

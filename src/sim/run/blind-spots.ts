@@ -1,4 +1,4 @@
-/** Explains why a swarm's `requests` and `resets` options may have missed a bug in a passing test. */
+/** Explains why a swarm's `requests` and `resets` may have missed a bug in a passing test. */
 
 import { describeNames } from '../../peer/api/words.ts';
 import { isSwarm } from '../faults/swarm.ts';

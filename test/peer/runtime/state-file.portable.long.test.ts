@@ -26,7 +26,7 @@ const needsLinks = 'needs symbolic links, which a plain user of Windows cannot m
 
 const { Worker } = threads;
 
-/** Runs on either thread. Records each synced inode in `log`, or fails with the code for its kind. */
+/** Runs on either thread. Logs each synced inode, or fails with the code for its kind. */
 function onSync(fs, descriptor: number, { log, file, directory }): void {
   const stats = fs.fstatSync(descriptor);
   const code = stats.isDirectory() ? directory : file;
@@ -34,7 +34,7 @@ function onSync(fs, descriptor: number, { log, file, directory }): void {
   if (log) fs.appendFileSync(log, `${stats.ino}\n`);
 }
 
-/** Replaces the system call that makes a file or directory durable, on the thread and in the pool. */
+/** Replaces the system call that syncs a file or directory, on the thread and in the pool. */
 async function replaceSync(hasThread: boolean, plan: object): Promise<void> {
   if (hasThread) {
     const patch = `{

@@ -23,7 +23,7 @@ describe('WebSocketTransport', () => {
   const cleanups = new Cleanups();
   afterEach(() => cleanups.run());
 
-  test('listens although the host takes over the first HTTP server, as Passenger does', async () => {
+  test('listens although the host takes the first HTTP server, as Passenger does', async () => {
     Server.prototype.listen = () => expect.unreachable('The host has taken the server');
     onTestFinished(() => void delete Server.prototype.listen);
     const { listener } = await cleanups.listen(new WebSocketTransport({ listen: loopback }));

@@ -211,7 +211,7 @@ test.each([look, downgrade])('a call at the time of a new grant may use the old 
   expect(checkHistory(history.toReversed()).verdict).toBe('ok');
 });
 
-test('a history with tokens needs no search although clock skew makes all operations overlap', () => {
+test('a history with tokens needs no search, even if clock skew makes everything overlap', () => {
   const history = Array.from({ length: 200 }, (_, at) => [
     grant(`c${at}`, at, { return: at + 100, token: at }),
     release(`c${at}`, at + 1, { return: at + 101 }),
