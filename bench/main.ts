@@ -1,6 +1,20 @@
 /**
  * `npm run bench`: what a lock costs with lockmesh, with what people would use instead, and with
  * bare WebSockets, side by side in one run. bench.md describes the suites.
+ *
+ * With `--json`, the last line of output is a JSON object. `NaN`, infinite values and the ratios
+ * for a skipped system are `null`. A figure's name ends with its unit, as in
+ * `busy.redis.pairP99Ms`. A failed measurement prints the reason, produces no figures, and sets the
+ * exit code to 1. The keys depend on the suite:
+ *
+ * - `service`, `permits`, `scale` and `waiters`: `medians` and `figures`. Each figure is a number,
+ *   or `null` if a measurement is missing.
+ * - `discovery`: `medians` and `ratios`.
+ * - `schedules`: `medians`, by jobs, instances, version and due time, as in
+ *   `2000.3.today.first.cpuMs`.
+ * - The default: `systems` (medians by system, measurement and figure), `life`, `alone`, `ratios`
+ *   and `placement`. Also `service`, `permits` and `scripts`, which are `null` with `--systems` or
+ *   `--measures`.
  */
 
 import { cpus, release } from 'node:os';

@@ -35,7 +35,8 @@ export interface Terms {
   /** The time between two fires. A whole number of seconds, and about a lease. */
   readonly periodMs: number;
   /**
-   * - `steady`: each running process has a quorum, and is never paused. No call may fail.
+   * - `steady`: each running process has a quorum, and is never paused. A call may fail only if
+   *   its process stops, or if the voters have no room for its occurrence string.
    * - `rough`: calls may fail. No fire may run twice.
    * - `harsh`: a fire may run twice if the check `records` has excused a loss.
    */

@@ -1,4 +1,9 @@
-/** The callers of one semaphore, and checks of its guarantees, which see only the permits. */
+/**
+ * The callers of one semaphore, and checks of its guarantees, which see only the permits.
+ *
+ * With up to 1,024 permits, no slot may have two holders. In stories without faults, no call may
+ * starve, or wait for 16 round trips while a slot that it could use is free.
+ */
 
 import type { Peer, Permit } from '../../../src/peer/index.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';

@@ -1,5 +1,9 @@
 /**
  * Readers that request the lock again inside their callbacks, and the writers that wait for them.
+ *
+ * No writer may acquire the lock while a reader's callback is running. In stories without faults, a
+ * writer may wait for 16 round trips, plus five times the longest time that a reader holds one
+ * lock.
  */
 
 import { type Lock, LockLostError } from '../../../src/peer/index.ts';

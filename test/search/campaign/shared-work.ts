@@ -1,4 +1,9 @@
-/** Work that all instances call with `runOnce`, and the `run-once` check (rule 15.9). */
+/**
+ * Work that all instances call with `runOnce`, and the `run-once` check (rule 15.9).
+ *
+ * Unless the story's `faultLevel` is `steady`, a call may miss a result if it has waited for a
+ * lease period beyond its `keep` (rule 14.8).
+ */
 
 import type { SimProcess } from '../../../src/sim/index.ts';
 import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';

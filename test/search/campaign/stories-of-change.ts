@@ -1,4 +1,14 @@
-/** Stories in which the mesh changes its configuration (protocol section 12). */
+/**
+ * Stories in which the mesh changes its configuration (protocol section 12).
+ *
+ * They call `run.changes.propose` to test that section in isolation. No process may restart under
+ * the same ID, so their swarm has no crashes, shutdowns or extra peers (`guests`).
+ * `run.changes.kill` crashes a node permanently, unless a current or proposed configuration would
+ * lose its quorum.
+ *
+ * The checks track each core's state. `survival` applies while enough voters are healthy in every
+ * configuration from the last 1.25 lease periods.
+ */
 
 import type { Goal } from '../../../src/sim/checks/goals.ts';
 import type { SimNode, SwarmOptions } from '../../../src/sim/index.ts';

@@ -2,6 +2,9 @@
  * Stories that break the discovery assumption with a running peer that is not listed (rule 13.22).
  * In the `unlisted-` stories, a rival cannot find that peer, and no lock may have two holders. In
  * the `unlisted-healthy-` stories, the rule must cost nothing. Times are in seconds.
+ *
+ * Only `unlisted-policy-rejects-job` calls `allowTwoMeshes`, for the two lease periods after the
+ * label is removed. That is the rule's known gap for an unlisted holder.
  */
 
 import type { SimNode, SimPeerOptions } from '../../../src/sim/index.ts';

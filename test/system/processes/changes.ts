@@ -1,4 +1,10 @@
-/** Real processes change their voters repeatedly, while all kinds of calls are running. */
+/**
+ * Real processes change their voters repeatedly, while all kinds of calls are running.
+ *
+ * The suite moves between 1, 3 and 5 voters, replaces voters, and changes the lease period. It
+ * reports the longest time without a grant during each change, and during an equally long period
+ * without a change. These times never fail the run.
+ */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
