@@ -168,3 +168,34 @@ test('a clock that was wrong only at startup causes no false second holder', asy
   });
   expect(sim.checkTrace(sim.readTrace(text)).findings).toEqual([]);
 });
+
+const voterAnd = (...ids: string[]) => ['voter', ...ids.map((id) => ({ id, votes: false }))];
+
+test.each([-3_000, 3_000])('members are not accused if all clocks jump by %i ms', async (ms) => {
+  const scenario = async (mesh: sim.Sim): Promise<void> => {
+    // Most of b's records precede the jump, and most of c's follow it.
+    for (const [busy, other] of ['bc', 'cb']) {
+      const take = (id: string, forMs = 0) =>
+        mesh.node(id).peer.withLock('x', () => mesh.sleep(forMs));
+      for (let count = 0; count < 60; count++) await take(busy);
+      for (const id of [other, busy, other, busy]) await take(id, 400);
+      if (busy === 'b') for (const node of mesh.nodes) node.clock.jump(ms);
+      await mesh.sleep(1_000);
+    }
+  };
+  const text = await textOf({ nodes: voterAnd('b', 'c') }, scenario, (peer) => peer !== 'voter');
+  const { findings, unjudged } = sim.checkTrace(sim.readTrace(text));
+  expect(findings).toEqual([]);
+  expect(unjudged).toContainEqual(expect.stringMatching(/clock moved by 300\d ms/));
+});
+
+test('an untraced member does not hide a falling token between traced peers', async () => {
+  const scenario = async (mesh: sim.Sim): Promise<void> => {
+    for (const id of 'bc') await mesh.node(id).peer.withLock('x', () => {});
+  };
+  const text = await textOf({ nodes: voterAnd('b', 'c', 'idle') }, scenario, (id) => id !== 'idle');
+  const lines = text.split('\n');
+  const edited = lines.map((line) => (JSON.parse(line).peer === 'c' ? sameTokens(line) : line));
+  const { findings } = sim.checkTrace(sim.readTrace(edited.join('\n')));
+  expect(findings.map(({ check }) => check)).toContain('tokens');
+});
