@@ -7,6 +7,7 @@
 import { HistoryError } from './history-error.ts';
 import type { LockRules } from './lock-rules.ts';
 import { getOrCreate, groupBy, numberOf } from './maps.ts';
+import { nestedReadersIn } from './nested-readers.ts';
 import {
   type HistoryOperation,
   holdOf,
@@ -88,7 +89,7 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
   const names = new Map<string, number>();
   const holds = new Map<string, number>();
   const plainWants = new Map<string, readonly Want[]>();
-  const tokenOf = rules.isFenced ? tokensIn(history) : () => null;
+  const nested = rules.isFenced ? nestedReadersIn(history) : null;
   const moves: Move[] = [];
   for (const [index, operation] of history.entries()) {
     const kind = kindOf(operation, rules);
@@ -108,31 +109,13 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
     const wants = plain === null ? weigh() : getOrCreate(plainWants, plain, weigh);
     // If the model has no exclusion, each grant is independent.
     const hold = rules.excludes ? numberOf(holds, holdOf(operation)) : moves.length;
-    const token = tokenOf(operation);
+    let token = nested === null ? null : (operation.token ?? null);
+    // A nested reader comes just after the downgraded lock whose token it shares.
+    if (token !== null && nested?.has(operation)) token += 0.5;
     const { call } = operation;
     moves.push({ index, kind, hold, wants, call, until: returnOf(operation), token });
   }
   return moves;
-}
-
-/**
- * Returns a function that gives each grant's position in the token order. A reader that is nested
- * in a downgraded lock shares that lock's token, so it comes just after that lock.
- */
-function tokensIn(history: readonly HistoryOperation[]): (of: HistoryOperation) => number | null {
-  const downgraded = new Set(history.filter(({ op }) => op === 'downgrade').map(holdOf));
-  const keyOf = ({ client, token }: HistoryOperation): string => `${token} ${client}`;
-  const writers = new Set(
-    downgraded.size === 0
-      ? []
-      : history.filter((each) => isGranted(each) && downgraded.has(holdOf(each))).map(keyOf),
-  );
-  return (operation) => {
-    const { token = null } = operation;
-    if (token === null || writers.size === 0 || !writers.has(keyOf(operation))) return token;
-    const isReader = namesOf(operation).every(({ mode }) => mode === 'shared');
-    return isReader && !downgraded.has(holdOf(operation)) ? token + 0.5 : token;
-  };
 }
 
 /**

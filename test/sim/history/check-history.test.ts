@@ -41,6 +41,24 @@ const rows: [string, History, HistoryOperation, HistoryOperation, CheckHistoryOp
     share('b', 6, { token: 5 }),
   ],
   [
+    'a reader shares a token only if it is requested before the release',
+    [...downgraded, release('a', 10)],
+    share('a', 8, { token: 5, hold: 'nested' }),
+    share('a', 12, { token: 5, hold: 'nested' }),
+  ],
+  [
+    'a nested reader passes its token on after the release',
+    [...downgraded, share('a', 6, { token: 5, hold: 'first' }), release('a', 10)],
+    share('a', 12, { token: 5, hold: 'second' }),
+    share('b', 12, { token: 5, hold: 'second' }),
+  ],
+  [
+    "a reader shares a token only on the downgraded lock's name",
+    [...downgraded, grant('b', 0, { names: ['y'], token: 5 }), release('b', 2, { names: ['y'] })],
+    share('a', 6, { token: 5, hold: 'nested' }),
+    share('a', 6, { names: ['y'], token: 5, hold: 'nested' }),
+  ],
+  [
     "a downgraded lock's token is stale after the next writer",
     [...downgraded, release('a', 10), grant('b', 12, { token: 6 }), release('b', 14)],
     share('a', 16, { token: 7, hold: 'nested' }),
