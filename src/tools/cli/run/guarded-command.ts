@@ -57,7 +57,7 @@ export class GuardedCommand {
     this.#outcome = new Promise((resolve) => {
       this.#guard.on('message', (message: GuardMessage) => {
         if (message.type === 'running') this.#sessions = message.sessions;
-        else if (message.type === 'outlived') printNotice(outlived);
+        else if (message.type === 'outlived') printNotice(describeOutlived(message.isInterrupted));
         else resolve(message);
       });
       // Use `disconnect`, which follows the last message. `exit` may come before that message.
@@ -123,5 +123,8 @@ export class GuardedCommand {
   }
 }
 
-const outlived =
-  'The command has exited. Waiting for its child processes to exit before releasing the lock.';
+function describeOutlived(isInterrupted: boolean): string {
+  const waiting =
+    'The command has exited. Waiting for its child processes to exit before releasing the lock.';
+  return isInterrupted ? `${waiting} Press Ctrl-C again to stop them.` : waiting;
+}

@@ -28,5 +28,5 @@ export type GuardMessage =
   /** The command has started, and its processes are now in these sessions. */
   | { readonly type: 'running'; readonly sessions: readonly number[] }
   /** The command has exited, but some of its child processes are still running. */
-  | { readonly type: 'outlived' }
+  | { readonly type: 'outlived'; readonly isInterrupted: boolean }
   | GuardResult;

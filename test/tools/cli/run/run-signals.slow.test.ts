@@ -139,10 +139,23 @@ test("a second Ctrl-C stops a script's background commands, which ignore SIGINT"
   const job = startJob('sleep 60 & echo runs; wait', env);
   await job.until('runs');
   job.child.kill('SIGINT');
-  await sleep(1_000);
+  await job.until('Press Ctrl-C again to stop them');
   job.child.kill('SIGINT');
   await job.ended;
   expect(await peer.tryAcquire('job')).not.toBeNull();
+});
+
+test('the first Ctrl-C lets a child that has outlived its script clean up', async () => {
+  const { env } = await startService();
+  const worker = `process.on('SIGINT', () => process.exit(console.log('cleans up')));
+    setTimeout(() => {}, 60_000);
+    console.log('runs');`;
+  const job = startJob(`"${process.execPath}" -e "${worker}" &`, env);
+  await job.until('runs');
+  await job.until('Waiting for its child processes');
+  job.child.kill('SIGINT');
+  await job.until('cleans up');
+  expect((await job.ended).code).toBe(0);
 });
 
 test('a timer in a preloaded module does not keep lockmesh run alive', async () => {
