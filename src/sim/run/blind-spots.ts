@@ -2,6 +2,7 @@
 
 import { describeNames } from '../../peer/api/words.ts';
 import { isSwarm } from '../faults/swarm.ts';
+import type { JobWrites } from '../faults/unretried-runs.ts';
 import type { ResolvedSim } from '../options/resolve-sim.ts';
 import type { OneRun } from './run-seed.ts';
 
@@ -16,17 +17,22 @@ const noTakeover =
 export class BlindSpots {
   readonly #sim: ResolvedSim;
   #hasSeenRequest = false;
-  /** For each job without retries, the most runs with a write that any seed has had. */
-  readonly #writingRunsMax = new Map<string, number>();
+  /** For each job without retries, the most that any seed has seen. */
+  readonly #unretried = new Map<string, JobWrites>();
 
   constructor(sim: ResolvedSim) {
     this.#sim = sim;
   }
 
-  add({ hasSeenRequest, writingRuns }: OneRun): void {
+  add({ hasSeenRequest, unretriedWrites }: OneRun): void {
     this.#hasSeenRequest ||= hasSeenRequest;
-    for (const [job, count] of writingRuns) {
-      this.#writingRunsMax.set(job, Math.max(count, this.#writingRunsMax.get(job) ?? 0));
+    for (const [job, writes] of unretriedWrites) {
+      const known = this.#unretried.get(job) ?? writes;
+      this.#unretried.set(job, {
+        runs: Math.max(known.runs, writes.runs),
+        kindsMax: Math.max(known.kindsMax, writes.kindsMax),
+        hasSucceeded: known.hasSucceeded || writes.hasSucceeded,
+      });
     }
   }
 
@@ -35,12 +41,18 @@ export class BlindSpots {
     const { faults } = this.#sim;
     if (!isSwarm(faults) || !(faults.requests || faults.resets)) return [];
     if (!this.#hasSeenRequest) return [noRequest];
-    const jobs = [...this.#writingRunsMax].flatMap(([job, count]) => (count === 1 ? job : []));
+    const jobs = [...this.#unretried].flatMap(([job, it]) =>
+      mayHaveUntestedWrites(it) ? job : [],
+    );
     return [
       ...(faults.requests && needsAllNodes(this.#sim) ? [noTakeover] : []),
       ...(jobs.length > 0 ? [noRetries(jobs)] : []),
     ];
   }
+}
+
+function mayHaveUntestedWrites({ hasSucceeded, kindsMax, runs }: JobWrites): boolean {
+  return runs === 1 && kindsMax > (hasSucceeded ? 1 : 0);
 }
 
 function needsAllNodes({ discovery, nodes }: ResolvedSim): boolean {

@@ -7,6 +7,7 @@
  */
 
 import { describeStep } from '../faults/describe-fault.ts';
+import type { JobWrites } from '../faults/unretried-runs.ts';
 import { requireOwnPeer } from '../guards/escapes.ts';
 import { runGuarded } from '../guards/guards.ts';
 import type { ResolvedSim } from '../options/resolve-sim.ts';
@@ -45,8 +46,8 @@ export interface OneRun {
   /** Whether real timing in PostgreSQL has mattered, so that a rerun may differ. */
   readonly hasDatabaseRace: boolean;
   readonly hasSeenRequest: boolean;
-  /** For each job without retries, the number of runs during which its node wrote. */
-  readonly writingRuns: ReadonlyMap<string, number>;
+  /** For each job without retries, what its runs have written. */
+  readonly unretriedWrites: ReadonlyMap<string, JobWrites>;
   readonly simulatedMs: number;
   readonly grants: number;
   readonly grantsUnderFault: number;
@@ -169,7 +170,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     notices: runState.serviceChecks.notices,
     hasDatabaseRace: runState.hasDatabaseRace,
     hasSeenRequest: runState.points.hasSeenRequest,
-    writingRuns: runState.faultSchedule.writingRuns,
+    unretriedWrites: runState.faultSchedule.unretriedWrites,
     witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,

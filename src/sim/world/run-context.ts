@@ -43,7 +43,7 @@ export interface Simulation {
 export interface Run {
   readonly clock?: Clock;
   readonly simulation?: Simulation | undefined;
-  /** The scheduled attempt whose work has led to the current code, if faults are aimed at it. */
+  /** The scheduled attempt whose work has led to the current code, if it is being watched. */
   readonly attempt?: WatchedAttempt;
   /** Whether the guards are suspended, because Node is reading modules for `load`. */
   isLinking?: boolean;

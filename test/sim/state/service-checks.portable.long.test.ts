@@ -65,15 +65,21 @@ test.each([
   expect(notices).toEqual(Array(count).fill(expect.stringContaining('no write is ever late')));
 });
 
+async function transfer(process) {
+  for (const label of ['debit', 'credit']) await process.request(() => {}, label).catch(() => {});
+}
+
 test.each([
-  [1, 'runs once without retries', '2 0 0 * * *', {}, write],
-  [0, 'has retries', '2 0 0 * * *', { retries: 4 }, write],
-  [0, 'runs often', 1_000, {}, write],
+  [1, 'runs once without retries', '2 0 0 * * *', {}, transfer],
+  [0, 'has retries', '2 0 0 * * *', { retries: 4 }, transfer],
+  [0, 'runs often', 1_000, {}, transfer],
   [0, 'writes nothing', '2 0 0 * * *', {}, () => {}],
+  [0, 'makes one write', '2 0 0 * * *', {}, write],
+  [0, 'only waits while the service writes', '2 0 0 * * *', {}, ({ sleep }) => sleep(500)],
 ])('there are %i notices about a job that %s', async (count, _, when, options, work) => {
-  const program = (process) => {
+  const program = async (process) => {
     process.peer.schedule('payout', when, () => work(process), options);
-    return write(process);
+    for (;;) await process.sleep(100).then(() => write(process));
   };
   const faults = swarm({ for: 1, kinds: [], resets: true });
   const notices = await simulate(program, { faults });
