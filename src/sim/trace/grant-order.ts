@@ -1,6 +1,6 @@
 /**
  * Decides whether the order of two grants is known. Frames order the events of different processes.
- * If a sender's records are missing, some grants are ordered only by imprecise wall clocks.
+ * If a voter's records are missing, some grants are ordered only by imprecise wall clocks.
  */
 
 import type { TimedEvent } from './replayed-core.ts';
@@ -12,7 +12,7 @@ export class GrantOrder {
   readonly unjudged: readonly string[] = [];
   /** The event that is being replayed. */
   current: TimedEvent | undefined;
-  readonly #lacksSender: boolean;
+  readonly #lacksVoter: boolean;
   /** Each grant's position among the events of its process, by process and time. */
   readonly #positions = new Map<string, number>();
 
@@ -26,8 +26,8 @@ export class GrantOrder {
     isPartial: boolean,
   ) {
     this.skewMs = skewMs;
-    this.#lacksSender = [...logs.values()].some((log) => log.some(lacksSender));
-    if (!isPartial) return;
+    this.#lacksVoter = [...logs.values()].some((log) => log.some(isUnrecordedVote));
+    if (!isPartial || !this.#lacksVoter) return;
     // After a clock has been set, nothing shows which of its readings the other clocks agree with.
     const stepMs = Math.ceil(Math.max(...[...logs.values()].map(clockStepOf)));
     if (stepMs <= skewMs) return;
@@ -39,22 +39,25 @@ export class GrantOrder {
   }
 
   onGrant(): void {
-    if (!this.#lacksSender || this.current === undefined) return;
+    if (!this.#lacksVoter || this.current === undefined) return;
     const { at, clock, process } = this.current;
     this.#positions.set(`${process} ${Math.round(at * 1_000)}`, clock[process] ?? 0);
   }
 
   /** Whether the current event may have happened before the grant that `process` made at `atUs`. */
   mayPrecede(process: string, atUs: number): boolean {
-    if (!this.#lacksSender || this.current === undefined) return false;
+    if (!this.#lacksVoter || this.current === undefined) return false;
     const { at, clock } = this.current;
-    const follows = (clock[process] ?? 0) >= (this.#positions.get(`${process} ${atUs}`) ?? 0);
+    // A carried-over lock has no position.
+    const position = this.#positions.get(`${process} ${atUs}`) ?? Infinity;
+    const follows = process === this.current.process || (clock[process] ?? 0) >= position;
     return !follows && Math.abs(at - atUs / 1_000) < this.skewMs;
   }
 }
 
-function lacksSender(event: TimedEvent): boolean {
-  return event.type === 'step' && event.input.type === 'frame' && event.cause === null;
+function isUnrecordedVote(event: TimedEvent): boolean {
+  if (event.type !== 'step' || event.input.type !== 'frame' || event.cause !== null) return false;
+  return event.input.frame.messages.some(({ type }) => type === 'vote');
 }
 
 /** Returns how far a process's wall clock has moved relative to its monotonic clock. */

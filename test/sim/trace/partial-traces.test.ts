@@ -192,10 +192,13 @@ test.each([-3_000, 3_000])('members are not accused if all clocks jump by %i ms'
 test('an untraced member does not hide a falling token between traced peers', async () => {
   const scenario = async (mesh: sim.Sim): Promise<void> => {
     for (const id of 'bc') await mesh.node(id).peer.withLock('x', () => {});
+    mesh.node('b').clock.jump(5_000);
+    await mesh.sleep(5_000);
   };
   const text = await textOf({ nodes: voterAnd('b', 'c', 'idle') }, scenario, (id) => id !== 'idle');
   const lines = text.split('\n');
   const edited = lines.map((line) => (JSON.parse(line).peer === 'c' ? sameTokens(line) : line));
-  const { findings } = sim.checkTrace(sim.readTrace(edited.join('\n')));
+  const { findings, unjudged } = sim.checkTrace(sim.readTrace(edited.join('\n')));
+  expect(unjudged.join()).not.toContain('overlaps of less than');
   expect(findings.map(({ check }) => check)).toContain('tokens');
 });
