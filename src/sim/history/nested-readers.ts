@@ -44,7 +44,7 @@ function holdsIn(history: readonly HistoryOperation[]): readonly Hold[] {
     }
     const hold = latest.get(id);
     if (hold === undefined) continue;
-    if (operation.op === 'downgrade') hold.isDowngraded = true;
+    if (operation.op === 'downgrade' && operation.result !== 'gone') hold.isDowngraded = true;
     if (operation.op === 'release' || operation.op === 'lost') {
       hold.until = Math.min(hold.until, returnOf(operation));
     }

@@ -47,6 +47,12 @@ const rows: [string, History, HistoryOperation, HistoryOperation, CheckHistoryOp
     share('a', 12, { token: 5, hold: 'nested' }),
   ],
   [
+    'a downgrade that came too late shares no token',
+    [...expired, downgrade('a', 4, gone)],
+    share('a', 2, { token: 6, hold: 'nested', return: 12 }),
+    share('a', 2, { token: 5, hold: 'nested', return: 12 }),
+  ],
+  [
     'a nested reader passes its token on after the release',
     [...downgraded, share('a', 6, { token: 5, hold: 'first' }), release('a', 10)],
     share('a', 12, { token: 5, hold: 'second' }),
