@@ -134,10 +134,13 @@ test('if SIGINT kills the command, it also kills lockmesh run, so a script stops
   expect(await peer.tryAcquire('job')).not.toBeNull();
 });
 
-test("a second Ctrl-C stops a script's background commands, which ignore SIGINT", async () => {
+test.each([
+  ['sleep 60 & echo runs; wait', 'runs'],
+  ['sleep 60 &', 'Waiting for its child processes'],
+])('a second Ctrl-C stops the background command of "%s"', async (script, output) => {
   const { peer, env } = await startService();
-  const job = startJob('sleep 60 & echo runs; wait', env);
-  await job.until('runs');
+  const job = startJob(script, env);
+  await job.until(output);
   job.child.kill('SIGINT');
   await job.until('Press Ctrl-C again to stop them');
   job.child.kill('SIGINT');
