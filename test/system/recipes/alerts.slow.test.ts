@@ -52,16 +52,16 @@ function failedAttempts(count: number): Incident {
   };
 }
 
-/** The manual's job per customer: 40 customers, two minutes each, four at a time. */
+/** The manual's job per customer: ten customers, two minutes each, one at a time. */
 const customerBatch: Incident = {
   minutes: 35,
   service: ({ peer, sleep }) => {
-    const digests = peer.semaphore('digests', 4);
+    const digests = peer.semaphore('digests', 1);
     const work = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
       const waiting = AbortSignal.any([signal, peer.closing]);
       await digests.request(() => sleep(2 * minute, { signal }), { signal: waiting });
     };
-    for (let id = 0; id < 40; id++)
+    for (let id = 0; id < 10; id++)
       peer.schedule(`digest:${id}`, '2 * * * *', work, { retries: 3 });
   },
 };
