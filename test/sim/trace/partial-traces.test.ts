@@ -202,3 +202,16 @@ test('an untraced member does not hide a falling token between traced peers', as
   expect(unjudged.join()).not.toContain('overlaps of less than');
   expect(findings.map(({ check }) => check)).toContain('tokens');
 });
+
+test("without the voter's file, a token that falls within one process is found", async () => {
+  let last = 0;
+  const scenario = async (mesh: sim.Sim): Promise<void> => {
+    const take = () => mesh.node('b').peer.withLock('x', ({ token }) => token);
+    await take();
+    last = await take();
+  };
+  const text = await textOf({ nodes: voterAnd('b') }, scenario, (id) => id !== 'voter');
+  const edited = text.replace(new RegExp(`("granted"[^}]*"token":)${last}`), '$11');
+  const { findings } = sim.checkTrace(sim.readTrace(edited));
+  expect(findings.map(({ check }) => check)).toContain('tokens');
+});
