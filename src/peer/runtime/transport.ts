@@ -27,6 +27,8 @@ export interface Transport {
    * @throws {ConfigError} if the certificates are invalid; the previous ones then stay in use
    */
   setSecureContext?(tls: TlsOptions): void;
+  /** Passes buffered messages to the operating system, where possible, as the process exits. */
+  flushAtExit?(): void;
 }
 
 export interface OwnCertificate {

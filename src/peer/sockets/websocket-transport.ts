@@ -32,6 +32,7 @@ import { limitToHandshake } from './handshake-budget.ts';
 import { HostLookups } from './host-lookups.ts';
 import { OwnCertificates } from './own-certificates.ts';
 import { listenOnFile, listenOnPort, remoteOf } from './own-port.ts';
+import { PipeWrites } from './pipe-writes.ts';
 import { checkRenewal, secureOptions } from './secure-options.ts';
 import { listenOnServer } from './shared-server.ts';
 import { unmocked } from './unmocked.ts';
@@ -108,6 +109,7 @@ export class WebSocketTransport implements Transport {
   #clientCas: readonly X509Certificate[] | null;
   #listener: Listener | undefined;
   readonly #limits: WebSocketLimits;
+  readonly #pipeWrites: PipeWrites | null;
 
   constructor(options: WebSocketTransportOptions) {
     this.#options = options;
@@ -115,13 +117,14 @@ export class WebSocketTransport implements Transport {
     this.certificates = OwnCertificates.of(options.listen, options.tls);
     this.#clientCas = options.checksClients ? readCaCertificates(options.tls?.ca) : null;
     this.#limits = { ...defaultWebSocketLimits, ...options.limits };
+    this.#pipeWrites = options.files && process.platform === 'win32' ? new PipeWrites() : null;
   }
 
   async listen(onConnection: OnConnection, onRefused: OnRefused = () => {}): Promise<Listener> {
     const { files, listen: address, onWait } = this.#options;
     const onUpgrade = createUpgrader(this.#frameOptions(), (webSocket, { socket }) => {
       const connection = new WebSocketConnection(files ? onThisMachine : clientOf(socket));
-      delayFailedWrites(socket, this.#limits.closeTimeoutMs);
+      this.#wrapWrites(socket);
       // In old Bun versions, an accepted WebSocket does not read from this socket.
       connection.open(webSocket, isOldBun ? null : socket);
       connection.guard(() => onConnection(connection));
@@ -151,6 +154,10 @@ export class WebSocketTransport implements Transport {
     this.#listener?.setSecureContext?.(tls);
   }
 
+  flushAtExit(): void {
+    this.#pipeWrites?.flush();
+  }
+
   dial(url: string): Connection {
     try {
       if (!isWebSocketUrl(url)) throw new Error('the URL must have the form ws://host:port');
@@ -176,7 +183,7 @@ export class WebSocketTransport implements Transport {
       timeoutMs: this.#limits.handshakeTimeoutMs,
       onUpgraded: (head) => {
         this.localIp = socket.localAddress;
-        delayFailedWrites(socket, this.#limits.closeTimeoutMs);
+        this.#wrapWrites(socket);
         connection.open(openClient(socket, head, this.#frameOptions()), socket);
       },
       onFailed: (error) => connection.fail(certificate.causeOf(error) ?? causeOfDial(error)),
@@ -194,6 +201,11 @@ export class WebSocketTransport implements Transport {
     // Verify even if the application sets NODE_TLS_REJECT_UNAUTHORIZED=0 for a different service.
     const verification = secure?.ca !== undefined && { rejectUnauthorized: true };
     return connectTls({ ...options, ...secure, ...verification, servername });
+  }
+
+  #wrapWrites(socket: Socket): void {
+    this.#pipeWrites?.track(socket);
+    delayFailedWrites(socket, this.#limits.closeTimeoutMs);
   }
 
   #frameOptions(): FrameOptions {
