@@ -237,8 +237,8 @@ export class Driver implements WatchedCore {
     return this.#node;
   }
 
-  /** Link access for observer and discovery messages, which bypass the core. */
-  get links(): Pick<Connections, 'dialMember' | 'toReporter' | 'write' | 'send'> {
+  /** Link access, mainly for observer and discovery messages, which bypass the core. */
+  get links(): Pick<Connections, 'dialMember' | 'toReporter' | 'write' | 'send' | 'writesAtOnce'> {
     return this.#links;
   }
 

@@ -15,6 +15,9 @@ export interface Batch {
   readonly workMs: number;
 }
 
+/** How the process ends. `timer` exits in a later loop phase, as a signal handler does. */
+export type End = 'exit' | 'throw' | 'timer';
+
 export interface InstanceOrders {
   /** Returns the role of this instance, once its peer is ready. */
   role(): Promise<'voter' | 'member'>;
@@ -22,7 +25,7 @@ export interface InstanceOrders {
   hold(): Promise<void>;
   run(batch: Batch): Promise<{ order: number[]; perTurnMax: number; errors: string[] }>;
   /** Calls a job for each ID, and returns those that ran here. `end` follows the first slice. */
-  runJobs(ids: string[], end?: 'exit' | 'throw'): Promise<string[]>;
+  runJobs(ids: string[], end?: End): Promise<string[]>;
   /** Returns the locks that were lost since the last call. */
   losses(): string[];
   close(): Promise<void>;
@@ -124,9 +127,9 @@ const orders: InstanceOrders = {
       started.push(name);
       Atomics.wait(cell, 0, 0, end ? 30 : 0);
       if (end === undefined || started.length > 1) return;
-      setImmediate(() => {
+      (end === 'timer' ? setTimeout : setImmediate)(() => {
         process.send?.([{ type: 'started', started }]);
-        if (end === 'exit') process.exit(1);
+        if (end !== 'throw') process.exit(1);
         closeSync(2); // keeps the stack trace out of the test's output
         throw new Error('An expected crash');
       });

@@ -3,11 +3,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Child } from '../../support/child.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { issueCertificate } from '../../support/issue-certificate.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { isWindows } from '../../support/systems.ts';
-import type { Batch, InstanceOrders } from './synchronous-work-program.ts';
+import type { Batch, End, InstanceOrders } from './synchronous-work-program.ts';
 
 const program = join(projectRoot(), 'dist/test/peer/locks/synchronous-work-program.js');
 const lease = 4_000;
@@ -47,11 +49,12 @@ const withoutCallbacks = [
 const instances: Record<string, Child<InstanceOrders>> = {};
 const discover = mkdtempSync(join(isWindows ? tmpdir() : '/tmp', 'lockmesh-'));
 
+function fail(error: Error): never {
+  throw error;
+}
+
 beforeAll(async () => {
   for (const name of ['voter', 'member']) {
-    const fail = (error: Error): never => {
-      throw error;
-    };
     const options = { name, setup: { discover, lease }, patienceMs: 50_000, fail };
     const instance = new Child<InstanceOrders>(program, options);
     instances[name] = instance;
@@ -88,21 +91,41 @@ describe.each(['voter', 'member'])('on the only %s', (role) => {
     expectSuccess({ call: 'withLock', shape: 'burst', count: 150, workMs }));
 });
 
+/** Runs a batch of jobs in a process that ends early, and then the same batch on `voter`. */
+async function expectNoLostJob(end: End, setup: object, voter: Child<InstanceOrders>) {
+  const ids = Array.from({ length: 10 }, (_, id) => `${end} ${id}`);
+  let before: string[] = [];
+  await new Promise((fail) => {
+    const hear = ({ started }) => {
+      before = started;
+    };
+    const options = { name: end, setup, patienceMs: 50_000, hear, fail };
+    const exiting = new Child<InstanceOrders, { started: string[] }>(program, options);
+    void exiting.tell('role').then(() => exiting.post('runJobs', ids, end));
+  });
+  const after = await voter.tell('runJobs', ids);
+  expect(before.length).toBeLessThan(ids.length);
+  expect([...before, ...after].sort()).toEqual(ids.map((id) => `message@${id}`));
+}
+
 test.each(['exit', 'throw'] as const)(
   'a batch of jobs loses none if the process ends with %s',
-  async (end) => {
-    const ids = Array.from({ length: 10 }, (_, id) => `${end} ${id}`);
-    let before: string[] = [];
-    await new Promise((fail) => {
-      const hear = ({ started }) => {
-        before = started;
-      };
-      const options = { name: end, setup: { discover, lease }, patienceMs: 50_000, hear, fail };
-      const exiting = new Child<InstanceOrders, { started: string[] }>(program, options);
-      void exiting.tell('role').then(() => exiting.post('runJobs', ids, end));
-    });
-    const after = await instances.voter.tell('runJobs', ids);
-    expect(before.length).toBeLessThan(ids.length);
-    expect([...before, ...after].sort()).toEqual(ids.map((id) => `message@${id}`));
-  },
+  (end) => expectNoLostJob(end, { discover, lease }, instances.voter),
 );
+
+test('over TLS, a batch of jobs loses none if an event during its work ends the process', async () => {
+  const [port] = await freePorts(1);
+  const { cert, key } = issueCertificate({ from: 0, to: Date.now() + 3_600_000 }).tls;
+  const voters = { voter: `wss://127.0.0.1:${port}` };
+  const mesh = { voters, members: true, lease, tls: { cert, key, ca: cert } };
+  const setup = { ...mesh, id: 'voter', listen: { host: '127.0.0.1', port } };
+  const voter = new Child<InstanceOrders>(program, {
+    name: 'tls',
+    setup,
+    patienceMs: 50_000,
+    fail,
+  });
+  onTestFinished(() => voter.close());
+  await voter.tell('role');
+  await expectNoLostJob('timer', { ...mesh, id: 'member' }, voter);
+});
