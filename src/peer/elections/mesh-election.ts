@@ -93,10 +93,12 @@ export class MeshElection extends CheckedEmitter implements Election {
 
   async resign(): Promise<void> {
     const campaign = this.#campaign;
+    const wasLeader = this.isLeader;
     const ended = campaign?.resign();
     if (campaign?.isWithin === true) return;
     await ended;
-    const turn = this.#context.calls.turns.admit();
+    // A leader's caller must continue before the next term, which waits for a turn by itself.
+    const turn = wasLeader ? null : this.#context.calls.turns.admit();
     if (turn !== null) await turn;
   }
 
