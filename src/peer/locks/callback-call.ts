@@ -23,12 +23,16 @@ export async function callWithLock<T>(calls: Calls, call: CallbackCall<T>): Prom
     const lock = unlessAborted(claim, await calls.obtain(request, ifBusy !== undefined, true));
     if (lock === null) return await calls.turns.run(batch, () => ifBusy?.() as T);
     const mayExpireInQueue = claim.maxHoldMs !== Infinity && !calls.turns.admits(lock.grant.batch);
+    // A drain must not end between the expiry and the next claim.
+    const finish = mayExpireInQueue ? calls.drain.waitFor(lock.grant.resources) : null;
     try {
       return await calls.scope.runAndRelease(lock, callback, call);
     } catch (error) {
       // Other code has used up `maxHold` while the callback waited for a turn (rule 6.11).
       if (!mayExpireInQueue || lock.grant.hasHadWork || !isMaxHoldExpiry(error)) throw error;
       request = { ...request, hasWaited: true };
+    } finally {
+      if (finish !== null) void Promise.resolve().then(finish);
     }
   }
 }

@@ -142,9 +142,13 @@ export class TurnPacer {
 }
 
 /**
- * Throws if a caller has canceled its call while it was queued. Like the `timeout` option,
+ * Returns whether a caller has canceled its call while it was queued. Like the `timeout` option,
  * `AbortSignal.timeout()` limits only the wait for the lock, which is over by then.
  */
+export function isCanceled(signal: AbortSignal | undefined): boolean {
+  return signal?.aborted === true && signal.reason?.name !== 'TimeoutError';
+}
+
 export function throwIfCanceled(signal: AbortSignal | undefined): void {
-  if (signal?.aborted && signal.reason?.name !== 'TimeoutError') throw signal.reason;
+  if (isCanceled(signal)) throw signal?.reason;
 }

@@ -1,6 +1,7 @@
 /** Batches of callbacks with synchronous work, on a manual clock (rules 6.10 and 6.11). */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import { errorOf } from '../../support/waiting.ts';
@@ -150,6 +151,15 @@ describe('a callback that waits for a later turn', () => {
     expect(started).toEqual(ids);
   });
 
+  test('runs during a drain although the wait has used up its maxHold', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const batch = await startBatch(world, (id, work) => peer.withLock(id, work, { maxHold: 500 }));
+    const closed = peer.close({ drain: 10_000 });
+    world.stall(500);
+    await world.run(closed, 1_000);
+    expect(await batch.results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
+  });
+
   test.each([
     ['withLock', [], (peer: Peer, id: string, work: () => void) => peer.withLock(id, work)],
     ['locks.request', ['3'], (peer: Peer, id: string, work) => peer.locks.request(id, work)],
@@ -195,6 +205,45 @@ describe('during a batch', () => {
     world.stall(100);
     await world.settle();
     expect((await late).held).toBe(true);
+  });
+
+  test('acquire succeeds although a timeout signal has aborted since its grant', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    await world.step();
+    await peer.withLock('slow', () => world.stall(60));
+    const timeout = new AbortController();
+    const late = peer.acquire('late', { signal: timeout.signal });
+    for (let microtasks = 0; microtasks < 10; microtasks++) await null;
+    timeout.abort(new DOMException('Timed out', 'TimeoutError'));
+    await world.settle();
+    expect((await late).held).toBe(true);
+  });
+
+  test('a steal that waited does not take its lock back from a later steal', async () => {
+    const { world, peer } = await onePeer({ allowSteal: true }, paced);
+    await world.step();
+    await peer.withLock('slow', () => world.stall(60));
+    const first = peer.acquire('x', { steal: true });
+    await world.step();
+    await world.step();
+    const second = peer.acquire('x', { steal: true });
+    await world.settle();
+    expect([(await first).held, (await second).held]).toEqual([false, true]);
+  });
+
+  test('resign returns before the next term starts', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    const election = peer.elect('leader');
+    let terms = 0;
+    const running = election.run(async (signal) => {
+      terms += 1;
+      await once(signal, 'abort');
+      await peer.withLock('flush', () => world.stall(60));
+    });
+    await world.settle();
+    const termsAtReturn = election.resign().then(() => terms);
+    expect(await world.run(termsAtReturn)).toBe(1);
+    await world.run(Promise.all([election.close(), errorOf(running)]));
   });
 
   test('acquire rejects if the peer closed while it waited', async () => {
