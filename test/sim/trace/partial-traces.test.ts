@@ -169,6 +169,20 @@ test('a clock that was wrong only at startup causes no false second holder', asy
   expect(sim.checkTrace(sim.readTrace(text)).findings).toEqual([]);
 });
 
+test.each([-5_000, 5_000])(
+  'a crashed holder is not accused if all clocks jump by %i ms',
+  async (ms) => {
+    const text = await textOf({ peer: { lease: 1_000 } }, async (mesh: sim.Sim) => {
+      await mesh.node('a').peer.acquire('x');
+      mesh.node('a').crash();
+      await mesh.node('b').peer.withLock('x', () => mesh.sleep(500));
+      for (const node of mesh.nodes) node.clock.jump(ms);
+      await mesh.sleep(30_000);
+    });
+    expect(sim.checkTrace(sim.readTrace(text)).findings).toEqual([]);
+  },
+);
+
 const voterAnd = (...ids: string[]) => ['voter', ...ids.map((id) => ({ id, votes: false }))];
 
 test.each([-3_000, 3_000])('members are not accused if all clocks jump by %i ms', async (ms) => {
