@@ -111,6 +111,28 @@ test('an unfenced write is found after a catch-up that has nothing to do', async
   await expect(run).rejects.toThrow('billed twice');
 });
 
+test('the occurrence after a catch-up that has written gets no faults of its own', async () => {
+  const earlier = new Date('2026-01-01T02:56:00Z');
+  await runSim({ ...options, startTime: earlier, seeds: tenSeeds, shrink: false }, async (sim) => {
+    const written = [];
+    const work = ({ due }) => sim.request(() => written.push(due > earlier), 'insert into runs');
+    for (const node of sim.nodes) {
+      void node.run(({ peer }) => {
+        peer.schedule('job', '*/5 * * * *', work, { retries: 10, catchUp: 240_000 });
+      });
+      // These writes use up the swarm's other faults.
+      void node.run(async ({ request, sleep }) => {
+        for (; sim.now < 40_000; await sleep(100)) {
+          await request(() => {}, 'update visits').catch(() => {});
+        }
+      });
+    }
+    await sim.sleep(280_000);
+    expect(written).toContain(false);
+    expect(written.filter(Boolean)).toHaveLength(1);
+  });
+});
+
 test('a crash is found although the job cleans up after a reset', async () => {
   const marked = new Set();
   const scenario = scenarioOf(async (request, rows) => {
