@@ -86,6 +86,11 @@ export class TurnPacer {
     });
   }
 
+  /** Continues all queued callers now. A closing peer's locks have ended, so their calls reject. */
+  flush(): void {
+    for (const [batch, queue] of [...this.#queues]) this.#continue(batch, queue, Infinity);
+  }
+
   #openTurn(): void {
     if (this.#isTurnOpen || this.#runtime.hasFakeTimers === undefined) return;
     this.#isTurnOpen = true;

@@ -4,6 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
+import { createPeer } from '../../../src/peer/create-peer.ts';
 import { errorOf } from '../../support/waiting.ts';
 import { meshOfThree, onePeer, type World } from '../../support/world.ts';
 
@@ -139,6 +140,19 @@ describe('a callback that waits for a later turn', () => {
     timeout.abort(new DOMException('Timed out', 'TimeoutError'));
     await stepUntil(world, () => batch.started.length === ids.length);
     expect(await batch.results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
+  });
+
+  test('rejects before close resolves, so that its caller learns it before an exit', async () => {
+    const peer = await createPeer({ logger: false });
+    const cell = new Int32Array(new SharedArrayBuffer(4));
+    let settled = 0;
+    for (let id = 0; id < 10; id++) {
+      const call = peer.withLock(`row ${id}`, () => Atomics.wait(cell, 0, 0, 60));
+      void call.catch(() => {}).then(() => (settled += 1));
+    }
+    await new Promise(setImmediate);
+    await peer.close();
+    expect(settled).toBe(10);
   });
 
   test('runs during a drain', async () => {
