@@ -238,7 +238,7 @@ export class Driver implements WatchedCore {
   }
 
   /** Link access, mainly for observer and discovery messages, which bypass the core. */
-  get links(): Pick<Connections, 'dialMember' | 'toReporter' | 'write' | 'send' | 'writesAtOnce'> {
+  get links(): Pick<Connections, 'dialMember' | 'toReporter' | 'write' | 'send' | 'usesTls'> {
     return this.#links;
   }
 

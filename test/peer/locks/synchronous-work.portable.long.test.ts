@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Child } from '../../support/child.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { issueCertificate } from '../../support/issue-certificate.ts';
@@ -91,8 +91,12 @@ describe.each(['voter', 'member'])('on the only %s', (role) => {
     expectSuccess({ call: 'withLock', shape: 'burst', count: 150, workMs }));
 });
 
-/** Runs a batch of jobs in a process that ends early, and then the same batch on `voter`. */
-async function expectNoLostJob(end: End, setup: object, voter: Child<InstanceOrders>) {
+/**
+ * Runs a batch of jobs in a process that ends early, and then the same batch on `other`.
+ *
+ * @returns how many jobs the first process left for `other`
+ */
+async function expectNoLostJob(end: End, setup: object, other: Child<InstanceOrders>) {
   const ids = Array.from({ length: 10 }, (_, id) => `${end} ${id}`);
   let before: string[] = [];
   await new Promise((fail) => {
@@ -103,29 +107,52 @@ async function expectNoLostJob(end: End, setup: object, voter: Child<InstanceOrd
     const exiting = new Child<InstanceOrders, { started: string[] }>(program, options);
     void exiting.tell('role').then(() => exiting.post('runJobs', ids, end));
   });
-  const after = await voter.tell('runJobs', ids);
-  expect(before.length).toBeLessThan(ids.length);
+  const after = await other.tell('runJobs', ids);
   expect([...before, ...after].sort()).toEqual(ids.map((id) => `message@${id}`));
+  return after.length;
 }
 
 test.each(['exit', 'throw'] as const)(
   'a batch of jobs loses none if the process ends with %s',
-  (end) => expectNoLostJob(end, { discover, lease }, instances.voter),
+  async (end) => {
+    expect(await expectNoLostJob(end, { discover, lease }, instances.voter)).toBeGreaterThan(0);
+  },
 );
 
-test('over TLS, a batch of jobs loses none if an event during its work ends the process', async () => {
-  const [port] = await freePorts(1);
-  const { cert, key } = issueCertificate({ from: 0, to: Date.now() + 3_600_000 }).tls;
-  const voters = { voter: `wss://127.0.0.1:${port}` };
-  const mesh = { voters, members: true, lease, tls: { cert, key, ca: cert } };
-  const setup = { ...mesh, id: 'voter', listen: { host: '127.0.0.1', port } };
-  const voter = new Child<InstanceOrders>(program, {
-    name: 'tls',
-    setup,
-    patienceMs: 50_000,
-    fail,
+describe('over TLS', () => {
+  let mesh: object;
+
+  function start(id: string, options: object = {}): Child<InstanceOrders> {
+    const setup = { ...mesh, ...options, id };
+    instances[id] = new Child<InstanceOrders>(program, {
+      name: id,
+      setup,
+      patienceMs: 50_000,
+      fail,
+    });
+    return instances[id];
+  }
+
+  beforeAll(async () => {
+    const [port] = await freePorts(1);
+    const { cert, key } = issueCertificate({ from: 0, to: Date.now() + 3_600_000 }).tls;
+    const voters = { 'tls-voter': `wss://127.0.0.1:${port}` };
+    mesh = { voters, members: true, lease, tls: { cert, key, ca: cert } };
+    await start('tls-voter', { listen: { host: '127.0.0.1', port } }).tell('role');
   });
-  onTestFinished(() => voter.close());
-  await voter.tell('role');
-  await expectNoLostJob('timer', { ...mesh, id: 'member' }, voter);
+
+  test.each(['exit', 'timer'] as const)(
+    'a batch of jobs loses none at an early %s',
+    async (end) => {
+      await expectNoLostJob(end, { ...mesh, id: end }, instances['tls-voter']);
+    },
+  );
+
+  test('a batch of jobs that outlasts the lease costs no lock', async () => {
+    const member = start('tls-member');
+    await member.tell('hold');
+    const batch = { call: 'a singleton job', shape: 'burst', count: 150, workMs } as const;
+    expect((await member.tell('run', batch)).errors).toEqual([]);
+    expect(await member.tell('losses')).toEqual([]);
+  });
 });

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
+import { TurnPacer } from '../../../src/peer/locks/turn-pacer.ts';
 import { errorOf } from '../../support/waiting.ts';
 import { meshOfThree, onePeer, type World } from '../../support/world.ts';
 
@@ -271,6 +272,18 @@ describe('during a batch', () => {
     await closed;
     expect(await late).toMatchObject({ code: 'ERR_PEER_CLOSED' });
   });
+});
+
+test('a caller with an overrun skips its queue, until that time is used up too', () => {
+  let now = 0;
+  const turns = new TurnPacer({ monotonic: () => now, endOfTurn() {}, hasFakeTimers: () => false });
+  const batch = turns.joinBatch();
+  turns.admits(batch);
+  now = 60;
+  void turns.run(batch, () => {});
+  expect([turns.admits(batch), turns.admits(batch, 500)]).toEqual([false, true]);
+  now = 550;
+  expect(turns.admits(batch, 500)).toBe(false);
 });
 
 describe('an occurrence that waits for a later turn', () => {
