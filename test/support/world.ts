@@ -40,6 +40,8 @@ export interface Place {
   readonly hasUniqueIds?: boolean;
   /** Whether its peer splits long turns, as in production. `stall` acts as synchronous work. */
   readonly isPaced?: boolean;
+  /** Whether the links of a `meshOf` mesh act as plain sockets, instead of TLS sockets. */
+  readonly isPlain?: boolean;
 }
 
 export class World {
@@ -188,6 +190,7 @@ export async function meshOf<const Ids extends readonly string[]>(
   place: Place = {},
 ): Promise<Mesh<Ids>> {
   const world = new World();
+  world.network.isTls = !place.isPlain;
   const voters = ids.filter((id) => id !== 'm' && id !== 'n');
   const { members = voters.length < ids.length, lease = 10_000 } = options;
   const open = (id: string): Promise<MeshPeer> => {

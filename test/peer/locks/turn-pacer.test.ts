@@ -10,6 +10,7 @@ import { errorOf } from '../../support/waiting.ts';
 import { meshOfThree, onePeer, type World } from '../../support/world.ts';
 
 const paced = { isPaced: true };
+const plain = { ...paced, isPlain: true };
 const ids = ['0', '1', '2', '3'];
 
 /** Returns callbacks that log their name, and then use up the turn. */
@@ -286,9 +287,19 @@ test('a caller with an overrun skips its queue, until that time is used up too',
   expect(turns.admits(batch, 500)).toBe(false);
 });
 
+test('over TLS, a short batch of jobs starts in one turn, which no exit can interrupt', async () => {
+  const { world, a } = await meshOfThree({}, paced);
+  const { started, work } = slowWork(world);
+  await world.step();
+  const calls = Promise.all(ids.map((id) => a.singleton('job', work(id), { per: 'fire' })(id)));
+  await stepUntil(world, () => started.length > 0);
+  expect(started).toEqual(ids);
+  await world.run(calls, 100);
+});
+
 describe('an occurrence that waits for a later turn', () => {
   test('runs on a different instance if its peer closes', async () => {
-    const { world, a, b } = await meshOfThree({}, paced);
+    const { world, a, b } = await meshOfThree({}, plain);
     const { started, work } = await startBatch(world, (id, slow) => {
       return a.singleton('job', slow, { per: 'fire' })(id);
     });
@@ -300,7 +311,7 @@ describe('an occurrence that waits for a later turn', () => {
   });
 
   test('is either run or left for a later call if the batch outlasts its maxHold', async () => {
-    const { world, a } = await meshOfThree({}, paced);
+    const { world, a } = await meshOfThree({}, plain);
     const { started, work } = slowWork(world, 200);
     const many = Array.from({ length: 12 }, (_, id) => `id ${id}`);
     const run = (id: string) => a.singleton('job', work(id), { per: 'fire', maxHold: 100 })(id);
@@ -311,7 +322,7 @@ describe('an occurrence that waits for a later turn', () => {
   });
 
   test('is remembered from the start of its work', async () => {
-    const { world, a, b } = await meshOfThree({}, paced);
+    const { world, a, b } = await meshOfThree({}, plain);
     const options = { per: 'fire', remember: 100 } as const;
     const { started, work } = await startBatch(world, (id, slow) => {
       return a.singleton('job', slow, options)(id);
