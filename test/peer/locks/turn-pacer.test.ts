@@ -287,7 +287,7 @@ test('a caller with an overrun skips its queue, until that time is used up too',
   expect(turns.admits(batch, 500)).toBe(false);
 });
 
-test('over TLS, a short batch of jobs starts in one turn, which no exit can interrupt', async () => {
+test('over TLS, a short batch of jobs starts in one turn, so no exit interrupts it', async () => {
   const { world, a } = await meshOfThree({}, paced);
   const { started, work } = slowWork(world);
   await world.step();
