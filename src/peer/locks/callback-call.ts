@@ -25,8 +25,12 @@ export async function callWithLock<T>(calls: Calls, call: CallbackCall<T>): Prom
     const mayExpireInQueue = claim.maxHoldMs !== Infinity && !calls.turns.admits(lock.grant.batch);
     // A drain must not end between the expiry and the next claim.
     const finish = mayExpireInQueue ? calls.drain.waitFor(lock.grant.resources) : null;
+    const start = (held: Lock): T => {
+      finish?.();
+      return callback(held);
+    };
     try {
-      return await calls.scope.runAndRelease(lock, callback, call);
+      return await calls.scope.runAndRelease(lock, finish === null ? callback : start, call);
     } catch (error) {
       // Other code has used up `maxHold` while the callback waited for a turn (rule 6.11).
       if (!mayExpireInQueue || lock.grant.hasHadWork || !isMaxHoldExpiry(error)) throw error;

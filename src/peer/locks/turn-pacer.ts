@@ -93,6 +93,8 @@ export class TurnPacer {
   /** Continues all queued callers now. A closing peer's locks have ended, so their calls reject. */
   flush(): void {
     for (const [batch, queue] of [...this.#queues]) this.#continue(batch, queue, Infinity);
+    // A caller may retry in a loop, which must still yield.
+    if (this.#deadline === Infinity) this.#deadline = this.#runtime.monotonic() + turnMsMax;
   }
 
   #openTurn(): void {

@@ -7,7 +7,7 @@ import type { Peer } from '../../../src/peer/api/peer.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { TurnPacer } from '../../../src/peer/locks/turn-pacer.ts';
 import { errorOf } from '../../support/waiting.ts';
-import { meshOfThree, onePeer, type World } from '../../support/world.ts';
+import { isSettled, meshOfThree, onePeer, type World } from '../../support/world.ts';
 
 const paced = { isPaced: true };
 const plain = { ...paced, isPlain: true };
@@ -176,6 +176,16 @@ describe('a callback that waits for a later turn', () => {
     expect(await batch.results).toMatchObject(ids.map(() => ({ status: 'fulfilled' })));
   });
 
+  test('does not hold up a drain once it has released its lock', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    await world.step();
+    await peer.withLock('slow', () => world.stall(60));
+    const work = (lock) => lock.release().then(() => new Promise(() => {}));
+    void peer.withLock('late', work, { maxHold: 500 });
+    await world.settle();
+    expect(await isSettled(world, peer.close({ drain: 10_000 }))).toBe(true);
+  });
+
   test.each([
     ['withLock', [], (peer: Peer, id: string, work: () => void) => peer.withLock(id, work)],
     ['locks.request', ['3'], (peer: Peer, id: string, work) => peer.locks.request(id, work)],
@@ -239,12 +249,13 @@ describe('during a batch', () => {
     const { world, peer } = await onePeer({ allowSteal: true }, paced);
     await world.step();
     await peer.withLock('slow', () => world.stall(60));
-    const first = peer.acquire('x', { steal: true });
+    const first = errorOf(peer.acquire('x', { steal: true }));
     await world.step();
     await world.step();
     const second = peer.acquire('x', { steal: true });
     await world.settle();
-    expect([(await first).held, (await second).held]).toEqual([false, true]);
+    expect(await first).toMatchObject({ code: 'ERR_LOCK_STOLEN' });
+    expect((await second).held).toBe(true);
   });
 
   test('resign returns before the next term starts', async () => {
@@ -273,6 +284,15 @@ describe('during a batch', () => {
     await closed;
     expect(await late).toMatchObject({ code: 'ERR_PEER_CLOSED' });
   });
+});
+
+test('a flush leaves the turn its limit, so that a loop of rejected calls still yields', () => {
+  let now = 0;
+  const turns = new TurnPacer({ monotonic: () => now, endOfTurn() {}, hasFakeTimers: () => false });
+  void turns.defer(turns.joinBatch(), () => {});
+  turns.flush();
+  now = 60;
+  expect(turns.admits(turns.joinBatch())).toBe(false);
 });
 
 test('a caller with an overrun skips its queue, until that time is used up too', () => {
