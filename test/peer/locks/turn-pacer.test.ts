@@ -286,6 +286,17 @@ describe('during a batch', () => {
   });
 });
 
+test('over TLS, a batch of jobs yields after half a lease', async () => {
+  const { world, a } = await meshOfThree({ lease: 10_000 }, paced);
+  const { started, work } = slowWork(world, 1_700);
+  await world.step();
+  const calls = Promise.all(ids.map((id) => a.singleton('job', work(id), { per: 'fire' })(id)));
+  await stepUntil(world, () => started.length > 0);
+  expect(started).toEqual(['0', '1', '2']);
+  await world.run(calls, 100);
+  expect(started).toEqual(ids);
+});
+
 test('a flush leaves the turn its limit, so that a loop of rejected calls still yields', () => {
   let now = 0;
   const turns = new TurnPacer({ monotonic: () => now, endOfTurn() {}, hasFakeTimers: () => false });
