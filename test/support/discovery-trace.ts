@@ -102,6 +102,7 @@ interface Peer {
   originWithoutQuorum?: number | undefined;
   hasNoEgress?: boolean;
   timedOut?: OwnState['timedOut'];
+  reset?: OwnState['reset'];
   wakesAt: number;
   shown: string;
 }
@@ -196,7 +197,7 @@ class Player {
     else if (command === 'booting')
       this.#booting = words.map((address) => ({ address, startedAt: this.#now }));
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
-    else if (command === 'crash') this.#peers.delete(id);
+    else if (command === 'crash') this.#crash(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
     else if (command === 'list') set({ list: words.slice(0, -2) }, words.at(-1));
     else if (command === 'extra') this.#extra = words;
@@ -224,6 +225,17 @@ class Player {
     const peer = this.#peers.get(id);
     if (peer === undefined) throw new Error(`Unknown peer: ${id}`);
     return peer;
+  }
+
+  /** The kernel of a paused process has accepted connections, and now resets them. */
+  #crash(id: string): void {
+    const victim = this.#peers.get(id);
+    this.#peers.delete(id);
+    if (victim === undefined || victim.wakesAt <= this.#now || victim.isCut) return;
+    for (const peer of this.#peers.values()) {
+      if (peer.isCut || this.#firewall.has(`${peer.id} ${id}`)) continue;
+      peer.reset = new Set([...(peer.reset ?? []), peerId(id)]);
+    }
   }
 
   #readLate(id: string, reader: Peer): void {
@@ -268,15 +280,9 @@ class Player {
   }
 
   #tell(peer: Peer, input: DiscoveryInput): void {
-    const { timedOut } = peer;
+    const { reset, timedOut } = peer;
     peer.timedOut = undefined;
-    // The kernel of a paused process accepts connections.
-    const paused = [...this.#peers.values()].filter((it) => {
-      const isBlocked = peer.isCut || it.isCut || this.#firewall.has(`${peer.id} ${it.id}`);
-      return it.wakesAt > this.#now && !isBlocked;
-    });
-    const accepting = new Set(paused.map(({ id }) => peerId(id)));
-    const outputs = peer.discovery.step(input, { ...this.#ownStateOf(peer), accepting, timedOut });
+    const outputs = peer.discovery.step(input, { ...this.#ownStateOf(peer), reset, timedOut });
     for (const output of outputs) this.#move(peer, output);
     const code = peer.discovery.wait?.code ?? '';
     if (code !== peer.shown && !['', 'asking', 'joining'].includes(code)) {

@@ -1,6 +1,6 @@
 /**
  * Opens an authenticated connection that never becomes a link. It is used by observers, by
- * discovery queries (the `seeker` role), and to probe a voter's URL.
+ * discovery queries (the `seeker` role), to probe a voter's URL, and to watch for its exit.
  */
 
 import { assert } from '../../protocol/model/assert.ts';
@@ -23,6 +23,8 @@ export interface DialOptions {
   readonly runtime: Runtime;
   readonly secrets: readonly string[];
   readonly timeoutMs: number;
+  /** See `Transport.dial`. */
+  readonly upgradeTimeoutMs?: number;
   readonly role?: 'observer' | 'seeker';
 }
 
@@ -61,7 +63,7 @@ export class Dial {
     this.#url = url;
     this.#options = options;
     this.#deadlineMs = runtime.monotonic() + timeoutMs;
-    this.connection = runtime.transport.dial(url);
+    this.connection = runtime.transport.dial(url, options.upgradeTimeoutMs);
     const greeting = {
       versions: protocolVersions,
       // Use a placeholder id, because a listener refuses its own id and a peer may probe itself.

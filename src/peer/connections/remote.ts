@@ -43,8 +43,6 @@ export type LinkStatus =
       /** Why the last dial or link ended, or `null` if none has ended. */
       readonly lastError: string | null;
       readonly cause: Cause | null;
-      /** Whether the peer's host has accepted a dial since the last link. */
-      readonly wasAccepted: boolean;
     };
 
 export type RemoteState =
@@ -103,8 +101,6 @@ export class Remote {
   #failures = 0;
   /** Number of consecutive refusals among the most recent failures. */
   #refusals = 0;
-  /** Whether a finished dial since the last link was accepted by the peer's host. */
-  #wasAccepted = false;
   #lastError: string | null = null;
   #cause: Cause | null = null;
   /**
@@ -208,7 +204,6 @@ export class Remote {
     };
     if (!hasOtherAddresses) this.#newest = incarnation;
     this.#heardAtMs = nowMs;
-    this.#wasAccepted = false;
     this.#duplicateSinceMs = null;
   }
 
@@ -229,7 +224,6 @@ export class Remote {
    * failure, because it means that the peer is dialing us.
    */
   ended(redialReason: RedialReason | 'crossing', cause: Cause, nowMs: number): void {
-    this.#wasAccepted = this.#isAccepting;
     if (redialReason !== 'crossing') {
       this.#cause = cause;
       this.#lastError = cause.detail;
@@ -286,15 +280,7 @@ export class Remote {
       attempts: this.#failures,
       lastError: this.#lastError,
       cause: this.#cause,
-      wasAccepted: this.#isAccepting,
     };
-  }
-
-  get #isAccepting(): boolean {
-    const { state } = this;
-    return (
-      this.#wasAccepted || (state.state === 'dialing' && state.connection.wasAccepted === true)
-    );
   }
 
   #delayMs(redialReason: RedialReason | 'crossing'): number {

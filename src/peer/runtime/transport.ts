@@ -15,8 +15,12 @@ export interface Transport {
    * @throws {ConfigError} if listening on the address fails
    */
   listen(onConnection: (connection: Connection) => void, onRefused?: OnRefused): Promise<Listener>;
-  /** Opens a connection. The result arrives as `onOpen` or `onClose`, never synchronously. */
-  dial(url: string): Connection;
+  /**
+   * Opens a connection. The result arrives as `onOpen` or `onClose`, never synchronously.
+   *
+   * @param upgradeTimeoutMs replaces `limits.handshakeTimeoutMs` for the WebSocket upgrade
+   */
+  dial(url: string, upgradeTimeoutMs?: number): Connection;
   /** The local IP address of the latest successful dial, if the transport knows it. */
   readonly localIp?: string | undefined;
   /** The certificates that this peer currently presents. Absent if it does not use TLS. */

@@ -158,10 +158,10 @@ export class WebSocketTransport implements Transport {
     this.#pipeWrites?.flush();
   }
 
-  dial(url: string): Connection {
+  dial(url: string, upgradeTimeoutMs: number = this.#limits.handshakeTimeoutMs): Connection {
     try {
       if (!isWebSocketUrl(url)) throw new Error('the URL must have the form ws://host:port');
-      return this.#dial(new URL(url));
+      return this.#dial(new URL(url), upgradeTimeoutMs);
     } catch (error) {
       const remote = redactUrl(url);
       const connection = new WebSocketConnection({ remote, isExposed: false, isTls: false });
@@ -171,7 +171,7 @@ export class WebSocketTransport implements Transport {
     }
   }
 
-  #dial(url: URL): Connection {
+  #dial(url: URL, timeoutMs: number): Connection {
     const { files } = this.#options;
     const isTls = url.protocol === 'wss:';
     const isExposed = !files && !isTls && !isLoopback(url.hostname);
@@ -180,7 +180,7 @@ export class WebSocketTransport implements Transport {
     const connection = new WebSocketConnection({ remote: url.host, isExposed, isTls }, socket);
     requestUpgrade(socket, {
       url,
-      timeoutMs: this.#limits.handshakeTimeoutMs,
+      timeoutMs,
       onUpgraded: (head) => {
         this.localIp = socket.localAddress;
         this.#wrapWrites(socket);

@@ -48,8 +48,8 @@ export interface OwnState {
   readonly linkedNotes: readonly LinkedNote[];
   /** The addresses of the peers whose links have timed out since the last step (rule 13.8). */
   readonly timedOut?: ReadonlyMap<PeerId, string> | undefined;
-  /** The unlinked peers whose hosts have accepted a connection since their links closed. */
-  readonly accepting?: ReadonlySet<PeerId> | undefined;
+  /** The timed-out voters whose hosts have reset a later connection, and accepted none since. */
+  readonly reset?: ReadonlySet<PeerId> | undefined;
 }
 
 /** The result of one lookup in the discovery source. */

@@ -12,18 +12,22 @@ export const refusedAfterTimeout = 'refused-after-timeout';
 
 export class TimedOutVoters {
   readonly #byAddress = new Map<string, PeerId>();
+  #reset: OwnState['reset'];
+
+  get byAddress(): ReadonlyMap<string, PeerId> {
+    return this.#byAddress;
+  }
 
   /**
    * Adds the new timeouts, and forgets the peers that are linked again or have no vote. A peer
    * without a mesh forgets no voter, because the old mesh may still be running.
    */
-  review({ accepting, linkedIds, mesh, timedOut }: OwnState): void {
+  review({ linkedIds, mesh, reset, timedOut }: OwnState): void {
+    this.#reset = reset;
     for (const [peer, address] of timedOut ?? []) this.#byAddress.set(address, peer);
     for (const [address, peer] of this.#byAddress) {
       const hasNoVote = mesh !== null && !votersIn(mesh.state).includes(peer);
-      // The kernel of a hung process accepts connections, while a firewall does not.
-      const isReachable = linkedIds.has(peer) || accepting?.has(peer);
-      if (hasNoVote || isReachable) this.#byAddress.delete(address);
+      if (hasNoVote || linkedIds.has(peer)) this.#byAddress.delete(address);
     }
   }
 
@@ -39,7 +43,10 @@ export class TimedOutVoters {
    */
   interpret(address: string, result: Result, restarted: readonly string[]): Result {
     if (result.kind === 'answers') this.#byAddress.delete(address);
-    if (result.kind !== 'refuses' || !this.#byAddress.has(address)) return result;
+    const peer = this.#byAddress.get(address);
+    if (result.kind !== 'refuses' || peer === undefined) return result;
+    // An accepted connection is not enough, because a firewall may hide a paused voter.
+    if (this.#reset?.has(peer)) return result;
     // A second timed-out voter may have passed on its vote before it was unlisted.
     if (restarted.includes(address) && this.#byAddress.size === 1) return result;
     const detail = "the voter's link timed out, and its address now refuses connections";

@@ -20,6 +20,13 @@ export const storiesOfFirewalls: Readonly<Record<string, DeployedStory>> = {
     play,
   },
   'rejecting-kubernetes': { ...pods(2), play },
+  // A voter that is paused for longer than `discoveryDelay` would resign.
+  'rejecting-paused-voters': {
+    discovery: { cache: 0, lag: 0 },
+    peer: { discoveryDelay: 15_000 },
+    isBrief: true,
+    play: hidePausedVoters,
+  },
 };
 
 /** Each fault returns the name of its situation, by which the runs are counted. */
@@ -30,6 +37,20 @@ async function play(run: DeployedRun): Promise<void> {
   if (run.hasOneMesh) sim.heal();
   else await run.breakAssumption(0);
   run.outcome = `${situation}: ${service.hasHadTwoHolders ? 'two holders' : 'one holder'}`;
+  await run.until(() => deployment.instances.every(isReady), 60);
+  await requireGrants(run);
+}
+
+/** A plain `reject` begins once the links to two paused voters have timed out. */
+async function hidePausedVoters(run: DeployedRun): Promise<void> {
+  const { deployment, sim } = run;
+  await warm(run, 5);
+  const hidden = votersFirst(run).slice(0, 2);
+  for (const node of hidden) node.pause(14_000);
+  await run.pass(10, 14);
+  partition(sim, hidden, 'reject');
+  await run.pass(45);
+  sim.heal();
   await run.until(() => deployment.instances.every(isReady), 60);
   await requireGrants(run);
 }

@@ -16,6 +16,7 @@ const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'a majority behind an ICMP reject': rejectedMajority,
   'restarts beside two closed ports': twoClosedPorts,
   'two voters hang, and one stays down': hungVoters,
+  'an ICMP reject begins while two voters are paused': rejectedWhilePaused,
   'two new instances cannot open connections': noEgress,
   "a crash of the only voter beside a member's closed port": refusingMember,
   'a restart beside lockmesh run': restartBesideRun,
@@ -198,7 +199,7 @@ async function twoClosedPorts(fleet: Fleet): Promise<void> {
   });
 }
 
-/** The kernels of the hung processes accept connections, so the later refusals show exits. */
+/** The kills reset the connections that the kernels had accepted, so the refusals show exits. */
 async function hungVoters(fleet: Fleet): Promise<void> {
   const { logbook, times } = fleet;
   await fleet.coldStart(3);
@@ -209,6 +210,23 @@ async function hungVoters(fleet: Fleet): Promise<void> {
     const killed = await Promise.all(victims.map((victim) => fleet.end(victim, 'SIGKILL')));
     await fleet.started(fleet.start(first(killed).host));
     await logbook.settled(2);
+  });
+}
+
+/** The kernels of the paused voters accept connections, but nothing resets them. */
+async function rejectedWhilePaused(fleet: Fleet): Promise<void> {
+  const { logbook, times } = fleet;
+  await fleet.coldStart(5);
+  await logbook.runStep('two paused voters are cut off', 'the mesh', async () => {
+    const paused = logbook.voters().slice(0, 2);
+    const away = [...logbook.voters().slice(2), ...logbook.members()];
+    for (const voter of paused) fleet.instance(voter).child.kill('SIGSTOP');
+    await sleep(1.5 * times.lease);
+    const heal = await fleet.cutOff(away, 'ICMP reject');
+    await staysBlocked(fleet, away, times.lease);
+    await heal();
+    for (const voter of paused) fleet.instance(voter).child.kill('SIGCONT');
+    await logbook.settled(5);
   });
 }
 
