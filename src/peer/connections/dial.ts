@@ -1,6 +1,6 @@
 /**
  * Opens an authenticated connection that never becomes a link. It is used by observers, by
- * discovery queries (the `seeker` role), to probe a voter's URL, and to watch for its exit.
+ * discovery queries (the `seeker` role), and to probe a voter's URL.
  */
 
 import { assert } from '../../protocol/model/assert.ts';
@@ -23,8 +23,6 @@ export interface DialOptions {
   readonly runtime: Runtime;
   readonly secrets: readonly string[];
   readonly timeoutMs: number;
-  /** See `Transport.dial`. */
-  readonly upgradeTimeoutMs?: number;
   readonly role?: 'observer' | 'seeker';
 }
 
@@ -59,20 +57,12 @@ export class Dial {
    * connection.
    */
   constructor(url: string, options: DialOptions) {
-    const { role = 'observer', runtime, secrets, timeoutMs } = options;
+    const { runtime, timeoutMs } = options;
     this.#url = url;
     this.#options = options;
     this.#deadlineMs = runtime.monotonic() + timeoutMs;
-    this.connection = runtime.transport.dial(url, options.upgradeTimeoutMs);
-    const greeting = {
-      versions: protocolVersions,
-      // Use a placeholder id, because a listener refuses its own id and a peer may probe itself.
-      id: peerId(`lockmesh.${role}`),
-      incarnation: incarnation(1),
-      nonce: runtime.randomBytes(nonceBytes),
-      isExposed: this.connection.isExposed,
-    };
-    this.#handshake = new DialerHandshake({ ...greeting, role, secrets }, null);
+    this.connection = runtime.transport.dial(url);
+    this.#handshake = createHandshake(this.connection, options);
   }
 
   /** The id that the listener reported. */
@@ -156,6 +146,21 @@ export class Dial {
     if (code !== 'version' && code !== 'crowded') return notLockmesh;
     return { ...readFacts(detail, this.peer), code };
   }
+}
+
+export function createHandshake(
+  connection: Connection,
+  { role = 'observer', runtime, secrets }: Omit<DialOptions, 'timeoutMs'>,
+): DialerHandshake {
+  const greeting = {
+    versions: protocolVersions,
+    // Use a placeholder id, because a listener refuses its own id and a peer may probe itself.
+    id: peerId(`lockmesh.${role}`),
+    incarnation: incarnation(1),
+    nonce: runtime.randomBytes(nonceBytes),
+    isExposed: connection.isExposed,
+  };
+  return new DialerHandshake({ ...greeting, role, secrets }, null);
 }
 
 /** Starts a dial that uses a peer's secrets and handshake timeout. */

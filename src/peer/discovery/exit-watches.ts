@@ -1,37 +1,34 @@
 /**
- * Keeps a connection open to each voter whose link has timed out, in place of that link (rule 13.8).
- * The kernel of a hung process accepts the connection, and resets it when the process exits. A
- * firewall that begins to reject packets leaves it open.
+ * Keeps a connection open to each voter whose link has timed out (rule 13.8). The kernel of a hung
+ * process accepts the connection, and resets it when the process exits. A firewall that begins to
+ * reject packets leaves it open.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import { Dial } from '../connections/dial.ts';
+import { createHandshake } from '../connections/dial.ts';
 import type { SharedContext } from '../driver/core-context.ts';
+import { readCause } from '../runtime/foreign-text.ts';
 import type { Timer } from '../runtime/runtime.ts';
+import type { Connection } from '../runtime/transport.ts';
 import { urlAt } from './discovery-queries.ts';
-
-/** A long hang fills the kernel's accept queue, so a later connection could not replace this one. */
-const timeoutMs = 24 * 60 * 60_000;
 
 /** Minimum time between two dials to a voter. */
 const intervalMs = 1_000;
 
 interface Watch {
   readonly url: string;
-  dial?: Dial;
-  timer?: Timer;
-  /** Whether the other host closed the last accepted dial without a response. */
+  connection: Connection | null;
+  timer: Timer | null;
+  /** Whether the other host closed the last accepted connection without a response. */
   wasReset: boolean;
 }
 
 export class ExitWatches {
   readonly #context: SharedContext;
-  readonly #onCrash: (error: unknown) => void;
   readonly #watches = new Map<PeerId, Watch>();
 
-  constructor(context: SharedContext, onCrash: (error: unknown) => void) {
+  constructor(context: SharedContext) {
     this.#context = context;
-    this.#onCrash = onCrash;
   }
 
   /**
@@ -40,25 +37,26 @@ export class ExitWatches {
    */
   get reset(): ReadonlySet<PeerId> {
     const reset = new Set<PeerId>();
-    for (const [peer, { dial, wasReset }] of this.#watches) {
-      if (wasReset && !dial?.connection.wasAccepted) reset.add(peer);
+    for (const [peer, { connection, wasReset }] of this.#watches) {
+      if (wasReset && !connection?.wasAccepted) reset.add(peer);
     }
     return reset;
   }
 
   /** Watches exactly these voters. @param voters their ids, by address */
   follow(voters: ReadonlyMap<string, PeerId>): void {
-    for (const [peer, { dial, timer }] of this.#watches) {
+    for (const [peer, { connection, timer }] of this.#watches) {
       if ([...voters.values()].includes(peer)) continue;
       this.#watches.delete(peer);
       timer?.cancel();
-      dial?.cancel();
+      connection?.destroy('The watch has ended');
     }
     for (const [address, peer] of voters) {
       if (this.#watches.has(peer)) continue;
-      const watch = { url: urlAt(address, this.#context), wasReset: false };
+      const url = urlAt(address, this.#context);
+      const watch = { url, connection: null, timer: null, wasReset: false };
       this.#watches.set(peer, watch);
-      this.#dial(peer, watch).catch(this.#onCrash);
+      this.#dial(peer, watch);
     }
   }
 
@@ -67,18 +65,31 @@ export class ExitWatches {
   }
 
   /** Dials until the address refuses. A slow voter may respond now, and hang again later. */
-  async #dial(peer: PeerId, watch: Watch): Promise<void> {
+  #dial(peer: PeerId, watch: Watch): void {
     const { options, runtime } = this.#context;
     const redialAt = runtime.monotonic() + intervalMs;
-    const timeouts = { timeoutMs, upgradeTimeoutMs: timeoutMs };
-    const dial = new Dial(watch.url, { runtime, secrets: options.secrets, ...timeouts });
-    watch.dial = dial;
-    const failure = await dial.probe(peer);
-    if (this.#watches.get(peer) !== watch || failure?.code === 'connection-refused') return;
-    if (dial.connection.wasAccepted) watch.wasReset = failure?.code === 'closed';
-    delete watch.dial;
-    watch.timer = runtime.setTimer(Math.max(0, redialAt - runtime.monotonic()), () => {
-      this.#dial(peer, watch).catch(this.#onCrash);
+    // Set no timeout. A long hang fills the kernel's accept queue, so a later dial would fail.
+    const connection = runtime.transport.dial(watch.url, 0);
+    watch.connection = connection;
+    let hasResponded = false;
+    connection.attach({
+      // Like a probe, send only a greeting, so that a running voter responds and logs no warning.
+      onOpen: () => {
+        const { greeting } = createHandshake(connection, { runtime, secrets: options.secrets });
+        connection.send(greeting);
+      },
+      onMessage: () => {
+        hasResponded = true;
+        connection.destroy('The probe has ended');
+      },
+      onClose: (reason, _misused, { code } = readCause(reason)) => {
+        if (this.#watches.get(peer) !== watch) return;
+        watch.connection = null;
+        if (connection.wasAccepted) watch.wasReset = code === 'closed' && !hasResponded;
+        if (code === 'connection-refused') return;
+        const delayMs = Math.max(0, redialAt - runtime.monotonic());
+        watch.timer = runtime.setTimer(delayMs, () => this.#dial(peer, watch));
+      },
     });
   }
 }

@@ -18,7 +18,7 @@ export interface Transport {
   /**
    * Opens a connection. The result arrives as `onOpen` or `onClose`, never synchronously.
    *
-   * @param upgradeTimeoutMs replaces `limits.handshakeTimeoutMs` for the WebSocket upgrade
+   * @param upgradeTimeoutMs replaces `limits.handshakeTimeoutMs` for the upgrade. 0 means no limit
    */
   dial(url: string, upgradeTimeoutMs?: number): Connection;
   /** The local IP address of the latest successful dial, if the transport knows it. */

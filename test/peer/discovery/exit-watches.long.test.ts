@@ -21,7 +21,7 @@ function watch(port, tls = null) {
   const transport = new WebSocketTransport({ limits: { handshakeTimeoutMs } });
   const dial = vi.spyOn(transport, 'dial');
   const runtime = new NodeRuntime({ storage: null, transport, watcher: null, isAlone: false });
-  const watches = new ExitWatches({ options: { secrets: [], tls }, runtime }, expect.unreachable);
+  const watches = new ExitWatches({ options: { secrets: [], tls }, runtime });
   cleanups.add(() => watches.close());
   watches.follow(new Map([[`127.0.0.1:${port}`, 'a']]));
   return { watches, dials: () => dial.mock.results.map(({ value }) => value) };
