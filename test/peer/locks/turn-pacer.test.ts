@@ -258,6 +258,18 @@ describe('during a batch', () => {
     expect((await second).held).toBe(true);
   });
 
+  test('a drain serves an acquire whose maxHold has expired in the queue', async () => {
+    const { world, peer } = await onePeer({}, paced);
+    await world.step();
+    await peer.withLock('slow', () => world.stall(60));
+    const wasHeld = peer.acquire('x', { maxHold: 200 }).then((lock) => lock.held);
+    const closing = peer.close({ drain: 600 });
+    await world.step();
+    world.stall(250);
+    expect(await world.run(wasHeld)).toBe(true);
+    await world.run(closing, 600);
+  });
+
   test('resign returns before the next term starts', async () => {
     const { world, peer } = await onePeer({}, paced);
     const election = peer.elect('leader');
