@@ -151,7 +151,7 @@ describe('over TLS', () => {
   test('a batch of jobs that outlasts the lease costs no lock', async () => {
     const member = start('tls-member');
     await member.tell('hold');
-    const batch = { call: 'a singleton job', shape: 'burst', count: 150, workMs } as const;
+    const batch = { call: 'a singleton job', shape: 'burst', count: 300, workMs } as const;
     expect((await member.tell('run', batch)).errors).toEqual([]);
     expect(await member.tell('losses')).toEqual([]);
   });
