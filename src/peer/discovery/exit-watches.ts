@@ -7,7 +7,6 @@
 import type { PeerId } from '../../protocol/model/ids.ts';
 import { createHandshake } from '../connections/dial.ts';
 import type { SharedContext } from '../driver/core-context.ts';
-import { readCause } from '../runtime/foreign-text.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { urlAt } from './discovery-queries.ts';
@@ -19,7 +18,7 @@ interface Watch {
   readonly url: string;
   connection: Connection | null;
   timer: Timer | null;
-  /** Whether the other host closed the last accepted connection without a response. */
+  /** Whether the last accepted connection ended with a reset. */
   wasReset: boolean;
 }
 
@@ -33,7 +32,7 @@ export class ExitWatches {
 
   /**
    * The voters whose hosts have reset a connection, and accepted none since. A slow process can
-   * close a connection too, but its host accepts the next one.
+   * reset a connection too, but its host accepts the next one.
    */
   get reset(): ReadonlySet<PeerId> {
     const reset = new Set<PeerId>();
@@ -71,22 +70,18 @@ export class ExitWatches {
     // Set no timeout. A long hang fills the kernel's accept queue, so a later dial would fail.
     const connection = runtime.transport.dial(watch.url, 0);
     watch.connection = connection;
-    let hasResponded = false;
     connection.attach({
-      // Like a probe, send only a greeting, so that a running voter responds and logs no warning.
+      // A hung voter leaves the greeting unread, and a running voter responds to it.
       onOpen: () => {
         const { greeting } = createHandshake(connection, { runtime, secrets: options.secrets });
         connection.send(greeting);
       },
-      onMessage: () => {
-        hasResponded = true;
-        connection.destroy('The probe has ended');
-      },
-      onClose: (reason, _misused, { code } = readCause(reason)) => {
+      onMessage: () => connection.destroy('The probe has ended'),
+      onClose: (_reason, _misused, cause) => {
         if (this.#watches.get(peer) !== watch) return;
         watch.connection = null;
-        if (connection.wasAccepted) watch.wasReset = code === 'closed' && !hasResponded;
-        if (code === 'connection-refused') return;
+        if (connection.wasAccepted) watch.wasReset = connection.wasReset === true;
+        if (cause?.code === 'connection-refused') return;
         const delayMs = Math.max(0, redialAt - runtime.monotonic());
         watch.timer = runtime.setTimer(delayMs, () => this.#dial(peer, watch));
       },

@@ -80,6 +80,11 @@ export interface Connection {
   readonly backlog: number;
   /** Whether the other host has accepted this dial, even if its process has not responded. */
   readonly wasAccepted?: boolean;
+  /**
+   * Whether this dial ended with a TCP reset. A process that exits with unread data causes one,
+   * while a running process normally closes its connections in order.
+   */
+  readonly wasReset?: boolean;
   /** Set by the `Port` class. Called before `onClose`, whichever handlers are attached. */
   onGone?: () => void;
   /** Replaces the previous handlers. */

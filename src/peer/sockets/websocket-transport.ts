@@ -245,6 +245,7 @@ class WebSocketConnection implements Connection {
   readonly isExposed: boolean;
   readonly isTls: boolean;
   wasAccepted = false;
+  wasReset = false;
   onGone?: () => void;
   /** The outbound socket, until its upgrade completes. */
   #dialing: Socket | undefined;
@@ -266,6 +267,10 @@ class WebSocketConnection implements Connection {
     this.#dialing = dialing;
     dialing?.once('connect', () => {
       this.wasAccepted = true;
+    });
+    // Node also reports an orderly close during the TLS handshake as ECONNRESET, without a syscall.
+    dialing?.once('error', ({ code, syscall }: NodeJS.ErrnoException) => {
+      this.wasReset = code === 'ECONNRESET' && syscall !== undefined;
     });
   }
 

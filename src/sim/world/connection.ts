@@ -45,6 +45,7 @@ export class End implements Connection {
   readonly isExposed = false;
   readonly isTls: boolean;
   wasAccepted = false;
+  wasReset = false;
   onGone?: () => void;
   readonly actor: Actor;
   /** The link that carries this end's outgoing messages. */
@@ -200,7 +201,7 @@ export class End implements Connection {
   die(how: 'reset' | 'reset, tail lost' | 'silent'): void {
     if (how !== 'reset') this.#dropInTransit();
     if (how === 'silent') this.#dropsOutgoing = true;
-    else this.#reset();
+    else this.#reset(true);
     this.#state = 'closed';
   }
 
@@ -222,11 +223,13 @@ export class End implements Connection {
   }
 
   /** Sends a reset, which closes the other end once the link delivers it. */
-  #reset(): void {
+  #reset(isExit = false): void {
     const index = this.link.next();
     this.link.whenOpen(this.#parcel('end'), () => {
       const other = this.#other;
-      if (other !== undefined) other.#closeIn(this.link.delayUs(index), 'Connection lost');
+      if (other === undefined) return;
+      other.wasReset ||= isExit;
+      other.#closeIn(this.link.delayUs(index), 'Connection lost');
     });
   }
 

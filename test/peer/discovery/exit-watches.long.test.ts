@@ -40,10 +40,12 @@ const hungServer = `
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000);
   });`;
 
-test.each([
+const schemes = [
   ['ws', null],
   ['wss', {}],
-])('over %s, a hung process is reset only once it is killed', async (_, tls) => {
+];
+
+test.each(schemes)('over %s, a hung process is reset only once it is killed', async (_, tls) => {
   const child = spawn(process.execPath, ['-e', hungServer]);
   cleanups.add(() => child.kill('SIGKILL'));
   const { dials, watches } = watch(Number(await once(child.stdout, 'data')), tls);
@@ -62,12 +64,12 @@ test('a reset does not count once the host accepts the next connection', async (
   expect([...watches.reset]).toEqual([]);
 });
 
-test('a response before a refusal does not count as a reset', async () => {
+test.each(schemes)('over %s, an orderly close before a refusal is no reset', async (_, tls) => {
   const server = await listen((socket) => {
     server.close();
-    socket.end('HTTP/1.1 503 Service Unavailable\r\n\r\n');
+    socket.once('data', () => socket.destroy());
   });
-  const { dials, watches } = watch(portOf(server.address()));
+  const { dials, watches } = watch(portOf(server.address()), tls);
   await eventually(() => expect(dials()).toHaveLength(2));
   expect([...watches.reset]).toEqual([]);
 });

@@ -13,12 +13,20 @@ async function chooseVictims(sim) {
   return { victims, survivor: sim.nodes.find((node) => !victims.includes(node)) };
 }
 
-test('a firewall that rejects paused voters causes no second holder', async () => {
+test.each([
+  ['a reject begins while two voters are paused', 'reject', 0],
+  ['a reject with TCP resets begins while two voters are paused', 'reset', 0],
+  ['a reject follows a pause of two voters and then of the others', 'reject', 7_000],
+])('there is one holder if %s', async (_, rejection, othersPauseMs) => {
   await runSim(options, async (sim) => {
     const { survivor, victims } = await chooseVictims(sim);
-    for (const victim of victims) victim.pause(15_000);
-    await sim.sleep(12_000);
-    partition(sim, victims, 'reject');
+    for (const victim of victims) victim.pause(14_000);
+    await sim.sleep(13_900);
+    if (othersPauseMs > 0) {
+      for (const node of sim.nodes) if (!victims.includes(node)) node.pause(othersPauseMs);
+      await sim.sleep(othersPauseMs - 500);
+    }
+    partition(sim, victims, rejection);
     await sim.sleep(4_000);
     const lock = await victims[0].peer.acquire('x');
     const second = await survivor.peer.acquire('x', { timeout: 90_000 }).catch(() => null);

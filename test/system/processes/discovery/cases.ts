@@ -16,7 +16,8 @@ const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'a majority behind an ICMP reject': rejectedMajority,
   'restarts beside two closed ports': twoClosedPorts,
   'two voters hang, and one stays down': hungVoters,
-  'an ICMP reject begins while two voters are paused': rejectedWhilePaused,
+  'an ICMP reject beside two paused voters': (fleet) => rejectedWhilePaused(fleet, 'ICMP reject'),
+  'a TCP reject beside two paused voters': (fleet) => rejectedWhilePaused(fleet, 'reject'),
   'two new instances cannot open connections': noEgress,
   "a crash of the only voter beside a member's closed port": refusingMember,
   'a restart beside lockmesh run': restartBesideRun,
@@ -214,7 +215,7 @@ async function hungVoters(fleet: Fleet): Promise<void> {
 }
 
 /** The kernels of the paused voters accept connections, but nothing resets them. */
-async function rejectedWhilePaused(fleet: Fleet): Promise<void> {
+async function rejectedWhilePaused(fleet: Fleet, how: 'ICMP reject' | 'reject'): Promise<void> {
   const { logbook, times } = fleet;
   await fleet.coldStart(5);
   await logbook.runStep('two paused voters are cut off', 'the mesh', async () => {
@@ -222,10 +223,10 @@ async function rejectedWhilePaused(fleet: Fleet): Promise<void> {
     const away = [...logbook.voters().slice(2), ...logbook.members()];
     for (const voter of paused) fleet.instance(voter).child.kill('SIGSTOP');
     await sleep(1.5 * times.lease);
-    const heal = await fleet.cutOff(away, 'ICMP reject');
+    const heal = await fleet.cutOff(away, how);
+    for (const voter of paused) fleet.instance(voter).child.kill('SIGCONT');
     await staysBlocked(fleet, away, times.lease);
     await heal();
-    for (const voter of paused) fleet.instance(voter).child.kill('SIGCONT');
     await logbook.settled(5);
   });
 }
