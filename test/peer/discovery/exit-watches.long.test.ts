@@ -3,12 +3,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ExitWatches } from '../../../src/peer/discovery/exit-watches.ts';
 import { NodeRuntime } from '../../../src/peer/runtime/node-runtime.ts';
 import { WebSocketTransport } from '../../../src/peer/sockets/websocket-transport.ts';
 import { eventually } from '../../support/eventually.ts';
+import { issueCertificate } from '../../support/issue-certificate.ts';
 import { Cleanups, loopback, portOf } from '../../support/sockets.ts';
 
 const cleanups = new Cleanups();
@@ -18,7 +20,7 @@ const handshakeTimeoutMs = 50;
 
 /** Watches the voter `a` at a port. `dials` returns the connections that were opened so far. */
 function watch(port, tls = null) {
-  const transport = new WebSocketTransport({ limits: { handshakeTimeoutMs } });
+  const transport = new WebSocketTransport({ limits: { handshakeTimeoutMs }, ...(tls && { tls }) });
   const dial = vi.spyOn(transport, 'dial');
   const runtime = new NodeRuntime({ storage: null, transport, watcher: null, isAlone: false });
   const watches = new ExitWatches({ options: { secrets: [], tls }, runtime });
@@ -34,21 +36,47 @@ async function listen(onConnection) {
   return server;
 }
 
-const hungServer = `
-  const server = require('node:net').createServer().listen(0, '127.0.0.1', () => {
-    require('node:fs').writeSync(1, String(server.address().port));
+const certificate = issueCertificate({ from: 0, to: Date.now() + 86_400_000 }).tls;
+const mutualTls = { ...certificate, ca: certificate.cert };
+
+/** Each program creates `server`, and calls `hang` at a different point of a connection. */
+const hangs = {
+  'before it accepts': `
+    const server = require('node:net').createServer();
+    server.once('listening', () => setImmediate(hang));`,
+  'after the upgrade': `
+    const server = require('node:http').createServer();
+    new (require('ws').WebSocketServer)({ server }).on('connection', hang);`,
+  'after it asks for the client certificate': `
+    const options = { ...${JSON.stringify(mutualTls)}, requestCert: true };
+    const server = require('node:tls').createServer(options);
+    server.once('keylog', () => setImmediate(hang));`,
+};
+
+const startServer = `
+  const print = (line) => require('node:fs').writeSync(1, line + '\\n');
+  function hang() {
+    print('hung');
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000);
-  });`;
+  }
+  server.listen(0, '127.0.0.1', () => print(server.address().port));`;
 
 const schemes = [
   ['ws', null],
-  ['wss', {}],
+  ['wss', mutualTls],
 ];
 
-test.each(schemes)('over %s, a hung process is reset only once it is killed', async (_, tls) => {
-  const child = spawn(process.execPath, ['-e', hungServer]);
+test.each([
+  ['ws', 'before it accepts', null],
+  ['ws', 'after the upgrade', null],
+  ['wss', 'before it accepts', mutualTls],
+  ['wss', 'after it asks for the client certificate', mutualTls],
+])('over %s, a process that hangs %s is reset only once it is killed', async (_, when, tls) => {
+  const child = spawn(process.execPath, ['-e', hangs[when] + startServer]);
   cleanups.add(() => child.kill('SIGKILL'));
-  const { dials, watches } = watch(Number(await once(child.stdout, 'data')), tls);
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const { dials, watches } = watch(Number((await lines.next()).value), tls);
+  expect((await lines.next()).value).toBe('hung');
   await eventually(() => expect(dials()[0].wasAccepted).toBe(true));
   await sleep(4 * handshakeTimeoutMs);
   expect([...watches.reset]).toEqual([]);
@@ -58,9 +86,12 @@ test.each(schemes)('over %s, a hung process is reset only once it is killed', as
 
 test('a reset does not count once the host accepts the next connection', async () => {
   let count = 0;
-  const server = await listen((socket) => ++count === 1 && socket.resetAndDestroy());
+  const server = await listen((socket) => {
+    if (++count === 1) socket.once('data', () => socket.resetAndDestroy());
+  });
   const { dials, watches } = watch(portOf(server.address()));
   await eventually(() => expect(dials()[1]?.wasAccepted).toBe(true));
+  expect(dials()[0].wasReset).toBe(true);
   expect([...watches.reset]).toEqual([]);
 });
 

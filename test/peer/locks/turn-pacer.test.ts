@@ -263,7 +263,7 @@ describe('during a batch', () => {
     await world.step();
     await peer.withLock('slow', () => world.stall(60));
     const wasHeld = peer.acquire('x', { maxHold: 200 }).then((lock) => lock.held);
-    const closing = peer.close({ drain: 600 });
+    const closing = peer.close({ drain: 10_000 });
     await world.step();
     world.stall(250);
     expect(await world.run(wasHeld)).toBe(true);
