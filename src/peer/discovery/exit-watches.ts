@@ -1,7 +1,7 @@
 /**
  * Keeps a connection open to each voter whose link has timed out (rule 13.8). The kernel of a hung
  * process accepts the connection, and resets it when the process exits. A firewall that begins to
- * reject packets leaves it open.
+ * reject packets leaves it open, because it is idle.
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
@@ -71,7 +71,7 @@ export class ExitWatches {
     const connection = runtime.transport.dial(watch.url, 0);
     watch.connection = connection;
     connection.attach({
-      // A hung voter leaves the greeting unread, and a running voter responds to it.
+      // An exit sends a reset only if data is unread, and the voter may hang after the upgrade.
       onOpen: () => {
         const { greeting } = createHandshake(connection, { runtime, secrets: options.secrets });
         connection.send(greeting);
