@@ -74,11 +74,11 @@ function judgeFires(notes: readonly Note[], scheduler: (typeof schedulers)[numbe
   assert.deepEqual(twice, [], `${title} ran occurrences twice`);
   const missing = due.length - lost.length - ran.length;
   assert(missing >= 0, `${title} ran ${-missing} occurrences twice after the crash`);
-  // The crashed instance may have recorded one fire whose work had not started. The fire that an
-  // update may cost comes after the crash if only the crashed instance had caught up.
-  const mayUpdateCostLater = !isTimed && lost.length === 0 && !hasSurvivorCaughtUp(notes, job);
+  // The crashed instance may have recorded one fire whose work had not started. The update may
+  // skip one more. That skip can follow the crash if no surviving instance has run the job yet.
+  const maySkipAfterCrash = !isTimed && lost.length === 0 && !hasSurvivorRunJob(notes, job);
   assert(
-    missing <= (mayUpdateCostLater ? 2 : 1),
+    missing <= (maySkipAfterCrash ? 2 : 1),
     `${title} missed ${missing} occurrences after the crash`,
   );
   return `${title}: ${ran.length} runs. Missed: ${lost.length} before the crash, ${missing} after`;
@@ -88,7 +88,7 @@ function judgeFires(notes: readonly Note[], scheduler: (typeof schedulers)[numbe
  * Returns whether an instance that survived the crash had run the job before it. Until it runs a
  * job without due times, a new instance may match each call to the previous fire (rule 15.4).
  */
-function hasSurvivorCaughtUp(notes: readonly Note[], job: string): boolean {
+function hasSurvivorRunJob(notes: readonly Note[], job: string): boolean {
   const crash = ofType(notes, 'crash')[0] ?? assert.fail();
   const laterCalls = ofType(notes, 'call').filter(({ fire }) => fire > crash.fire);
   const survivors = new Set(laterCalls.map(({ instance }) => instance));
