@@ -49,6 +49,7 @@ export const releases: readonly Release[] = [
   { commit: '84790533', ...usual }, // 0.6.0
   { commit: '4acbe076', ...usual }, // 0.7.0
   { commit: '9524840d', ...usual }, // 0.7.1
+  { commit: 'eb30bfa1', ...usual }, // 0.7.2
 ];
 
 /** The first release with each feature. All later releases have it too. */
