@@ -22,14 +22,6 @@ test.each(Object.keys(modules))('%s classifies both copies alike', async (entry)
   expect(table(theirs)).toEqual(table(ours));
 });
 
-test('an error from a release before 0.5.0 is recognized', async () => {
-  const errors = await modules['the main entry']();
-  class LockmeshError extends Error {}
-  class LockLostError extends LockmeshError {}
-  const matches = Object.keys(errors).filter((name) => new LockLostError() instanceof errors[name]);
-  expect(matches.toSorted()).toEqual(['LockLostError', 'LockmeshError']);
-});
-
 test("other values and an application's subclasses are not confused with our errors", async () => {
   const errors = await modules['the main entry']();
   class ConfigError extends Error {

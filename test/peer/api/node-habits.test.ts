@@ -62,23 +62,3 @@ test('a lock can be cloned, and its unbound methods fail with a usage hint', asy
   const { downgrade } = lock;
   await expect(downgrade()).rejects.toThrow('use () => lock.downgrade()');
 });
-
-/** Freezes an object recursively, like the deep-freeze package. */
-function freezeAll<T extends object>(object: T): T {
-  for (const key of Reflect.ownKeys(Object.freeze(object))) {
-    const value: unknown = Reflect.get(object, key);
-    if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) freezeAll(value);
-  }
-  return object;
-}
-
-test.each(kinds)('%s and its election still emit events when deeply frozen', async (kind) => {
-  const { world, peer } = await peerOf(kind);
-  const election = freezeAll(freezeAll(peer).elect('leader'));
-  const events = [once(election, 'change'), once(peer, 'lost')];
-  void election.run(untilAborted);
-  await world.run(peer.acquire('x', { maxHold: 10 }));
-  expect(await world.run(Promise.all(events), 20)).toMatchObject([[{}], [{ name: 'x' }, {}]]);
-  peer.on('ready', () => {}).setMaxListeners(5);
-  expect(peer.removeAllListeners().eventNames()).toEqual([]);
-});

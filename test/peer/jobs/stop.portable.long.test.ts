@@ -25,7 +25,7 @@ const withHolding: Record<string, Ask> = {
   acquire: (peer, options) => isGranted(peer.acquire('y', options)),
   acquireAny: (peer, options) => isGranted(peer.acquireAny(['y', 'z'], options)),
   request: (peer, options) => peer.locks.request('y', { ...options }, yes),
-  'a permit': (peer, options) => peer.semaphore('s', 3).request({ ...options }, yes),
+  'a permit': (peer, options) => peer.semaphore('s', 3).request(yes, options),
   'the only permit': (peer, options) => isGranted(peer.semaphore('s', 1).acquire(options)),
   runOnce: (peer, options) => peer.runOnce('y', yes, options),
   'a cached result': (peer, options) => peer.runOnce('kept', () => false, { keep, ...options }),

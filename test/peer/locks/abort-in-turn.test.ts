@@ -17,7 +17,7 @@ const calls: Readonly<Record<string, Call>> = {
   'tryAcquireAny()': (peer, signal) => peer.tryAcquireAny(['x', 'y'], { signal }),
   'semaphore().acquire()': (peer, signal) => peer.semaphore('x', 2).acquire({ signal }),
   'semaphore().request()': (peer, signal) => {
-    return peer.semaphore('x', 2).request({ signal }, () => 'called');
+    return peer.semaphore('x', 2).request(() => 'called', { signal });
   },
   'locks.request()': (peer, signal) => peer.locks.request('x', { signal }, () => 'called'),
   'elect().run()': (peer, signal) => peer.elect('x').run(() => 'called', { signal }),

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
+import type { Permit } from '../../../src/peer/api/semaphore.ts';
 import { errorOf } from '../../support/waiting.ts';
 import {
   framesFrom,
@@ -150,11 +151,12 @@ describe('a semaphore in the callback form', () => {
     const { world, a, b } = await meshOfThree();
     const pool = a.semaphore('gpu', 1);
     let finish = (): void => {};
-    const ran = pool.request({ timeout: 5_000 }, async (permit) => {
+    const work = async (permit: Permit) => {
       expect(permit).toMatchObject({ held: true, name: 'gpu#0', slot: 0 });
       await new Promise<void>((resolve) => (finish = resolve));
       return permit.token;
-    });
+    };
+    const ran = pool.request(work, { timeout: 5_000 });
     const failed = b.semaphore('gpu', 1).request(() => {
       throw new Error('no driver');
     });
@@ -169,10 +171,11 @@ describe('a semaphore in the callback form', () => {
   test('rejects immediately if the permit is lost, even while the callback runs', async () => {
     const { world, peers } = await meshOfThree();
     let signal: AbortSignal | undefined;
-    const ran = peers[0].semaphore('gpu', 1).request({ maxHold: 1_000 }, (permit) => {
+    const work = (permit: Permit) => {
       signal = permit.signal;
       return new Promise(() => {});
-    });
+    };
+    const ran = peers[0].semaphore('gpu', 1).request(work, { maxHold: 1_000 });
     const why = await world.run(errorOf(ran), 1_001);
     expect(why).toMatchObject({ code: 'ERR_LOCK_LOST', reason: 'max-hold' });
     expect(signal?.reason).toBe(why);

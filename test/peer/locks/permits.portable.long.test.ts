@@ -293,13 +293,18 @@ test('with replicas, tryAcquire() without any quorum waits for at most two timeo
   expect(await world.run(tried, 4_050)).toMatchObject({ code: 'ERR_NO_QUORUM' });
 });
 
-test('request() takes its options after or before the callback', async () => {
+test('request() takes its options after the callback, and rejects the other order', async () => {
   const { world, peer } = await onePeer();
   const pool = peer.semaphore('pool', 1);
   const work = () => 'ran';
-  const calls = () => [pool.request(work, { timeout: 50 }), pool.request({ timeout: 50 }, work)];
-  expect(await world.run(Promise.all(calls()))).toEqual(['ran', 'ran']);
+  const swapped = await errorOf(pool.request({ timeout: 50 } as never, work as never));
+  expect(swapped).toBeInstanceOf(TypeError);
+  expect(swapped.message).toBe(
+    'Cannot acquire a permit: the first argument must be a function, as in ' +
+      'request(callback, options), received an object',
+  );
+  expect(await world.run(pool.request(work, { timeout: 50 }))).toBe('ran');
   await world.run(pool.acquire());
-  const errors = await world.run(Promise.all(calls().map(errorOf)), 50);
-  expect(errors).toMatchObject([{ timeout: 50 }, { timeout: 50 }]);
+  const late = errorOf(pool.request(work, { timeout: 50 }));
+  expect(await world.run(late, 50)).toMatchObject({ timeout: 50 });
 });

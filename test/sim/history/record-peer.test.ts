@@ -80,7 +80,7 @@ test('records only the granted permit of a semaphore, and its loss', async () =>
   const history = await record('ok', async ({ a }) => {
     const pool = a.semaphore('gpu', 2);
     expect(await pool.request(({ slot }) => slot, { timeout: 1_000 })).toBeLessThan(2);
-    const lost = pool.request({ maxHold: 50 }, () => new Promise(() => {}));
+    const lost = pool.request(() => new Promise(() => {}), { maxHold: 50 });
     await expect(lost).rejects.toMatchObject({ code: 'ERR_LOCK_LOST' });
   });
   expect(history).toBe('a acquire ok, a release ok, a acquire ok, a lost ok');
