@@ -17,10 +17,8 @@ export type ParsedLine =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly problem: string };
 
-export const lineEnd: RegExp = /\r\n?|\n/;
-
 export function linesOf(text: string): readonly JsonLine[] {
-  return text.split(lineEnd).map((line, index) => ({ number: index + 1, text: line.trim() }));
+  return text.split(/\r\n?|\n/).map((line, index) => ({ number: index + 1, text: line.trim() }));
 }
 
 /** Parses a line. On failure, `problem` completes a sentence whose subject is the line. */

@@ -2,7 +2,6 @@
  * Reads the `secret` and `tls` options from environment variables.
  */
 
-import { isUtf8 } from 'node:buffer';
 import { X509Certificate } from 'node:crypto';
 import { parseSecrets } from './secret-list.ts';
 import { readSmallFile } from './small-file.ts';
@@ -23,18 +22,15 @@ export function secretsFromEnv(env: Environment): readonly string[] | undefined 
     if (env[variable] === undefined) return parseSecrets(text, 'LOCKMESH_SECRET');
     refuseVariable('LOCKMESH_SECRET', `${variable} is also set. Unset one of them`);
   }
-  const bytes = readSmallFile(env, variable, secretBytesMax);
-  if (bytes === null) return undefined;
-  if (isUtf8(bytes)) return parseSecrets(bytes.toString().trim(), variable);
-  const fix = 'Save it as UTF-8, or generate a secret with: npx lockmesh keygen';
-  return refuseVariable(variable, `the file is not UTF-8 text. ${fix}`);
+  const contents = readSmallFile(env, variable, secretBytesMax);
+  return contents === null ? undefined : parseSecrets(contents.trim(), variable);
 }
 
 /** Reads the TLS files. The result has a property for each variable that is set. */
 export function tlsFromEnv(env: Environment): { ca?: string; cert?: string; key?: string } {
   const ca = readCertificates(env, 'LOCKMESH_TLS_CA_FILE');
   const cert = readCertificates(env, 'LOCKMESH_TLS_CERT_FILE');
-  const key = readSmallFile(env, 'LOCKMESH_TLS_KEY_FILE', pemBytesMax)?.toString();
+  const key = readSmallFile(env, 'LOCKMESH_TLS_KEY_FILE', pemBytesMax);
   return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
 }
 
@@ -42,10 +38,10 @@ export function tlsFromEnv(env: Environment): { ca?: string; cert?: string; key?
  * Reads and validates a PEM file. Without this check, Node would ignore an invalid CA certificate,
  * and then refuse every peer.
  */
-function readCertificates(env: Environment, variable: string): string | undefined {
-  const text = readSmallFile(env, variable, pemBytesMax)?.toString();
+function readCertificates(env: Environment, variable: string): string | null {
+  const text = readSmallFile(env, variable, pemBytesMax);
   try {
-    if (text !== undefined) new X509Certificate(text);
+    if (text !== null) new X509Certificate(text);
     return text;
   } catch {
     const fix =

@@ -15,10 +15,10 @@ const waitMsMax = 30_000;
 const pauseMs = 10;
 
 /**
- * Returns the file's contents, or `null` if the variable is unset. Errors include neither the path
+ * Returns the file's text, or `null` if the variable is unset. Errors include neither the path
  * nor a `cause`, because the variable may contain the secret instead of a path by mistake.
  */
-export function readSmallFile(env: Environment, variable: string, bytesMax: number): Buffer | null {
+export function readSmallFile(env: Environment, variable: string, bytesMax: number): string | null {
   const path = readVariable(env, variable);
   if (path === undefined) return null;
   let bytes: Buffer;
@@ -35,16 +35,19 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
     const limit = `${bytesMax.toLocaleString('en-US')} bytes`;
     refuseVariable(variable, `the file is larger than the limit of ${limit}. Check the path`);
   }
-  if (!isUtf8(bytes) && /^(fffe|feff)/.test(bytes.toString('hex', 0, 2))) refuseUtf16(variable);
-  if (/^(([^\0]\0){4}|(\0[^\0]){4})/.test(bytes.toString('latin1', 0, 8))) refuseUtf16(variable);
-  if (bytes.toString().trim() === '') refuseVariable(variable, 'the file is empty');
-  return bytes;
-}
-
-function refuseUtf16(variable: string): never {
-  const why =
-    'the file is encoded as UTF-16 (the default when you redirect output in Windows PowerShell)';
-  return refuseVariable(variable, `${why}. Save it as UTF-8`);
+  // UTF-16 without a byte order mark can be valid UTF-8, with a NUL beside each ASCII character.
+  if (!isUtf8(bytes) || bytes.includes(0)) {
+    const why =
+      'the file is not UTF-8 text, or contains a NUL character. It may be binary, or UTF-16 ' +
+      '(the default when you redirect output in Windows PowerShell)';
+    const form =
+      variable === 'LOCKMESH_SECRET_FILE'
+        ? 'or generate a secret with: npx lockmesh keygen'
+        : 'in PEM format';
+    refuseVariable(variable, `${why}. Save it as UTF-8, ${form}`);
+  }
+  const text = bytes.toString();
+  return text.trim() === '' ? refuseVariable(variable, 'the file is empty') : text;
 }
 
 function readFirstBytes(path: string, length: number, variable: string): Buffer {

@@ -53,6 +53,7 @@ beforeAll(async () => {
   write('failed', `${read('trace')}{"type":"violation","at":9,"check":"rest","message":"mine"}\n`);
   write('packed', gzipSync(read('real')));
   write('latin1', Buffer.from(read('real'), 'latin1'));
+  write('wide', Buffer.from(read('real'), 'utf16le'));
   write('first', gunzipSync(fs.readFileSync('test/sim/stored/7da2199/peers.ndjson.gz')));
 });
 
@@ -67,7 +68,7 @@ test.each([
   ['failed', 1, 'rest: mine'],
   ['failed empty --json', 1, '"check":"rest"'],
   ['first', 0, '18 grants checked: no problems found in the checked parts'],
-  ['packed', 2, 'packed: the file is compressed'],
+  ['packed', 2, 'packed: line 1 is not UTF-8. If the file is compressed, decompress it'],
   ['latin1', 2, 'is not UTF-8'],
   [
     'real --to 2020-01-01T00:00Z',
@@ -130,7 +131,8 @@ describe.each(['html', 'out', 'shiviz', 'mermaid'])('--%s', (flag) => {
   test.each([
     ['real', 'trace', 'is a recording'],
     ['a', 'trace', 'is a recording'],
-    ['packed', 'trace', 'is a recording'],
+    ['packed', 'trace', 'may be a recording'],
+    ['wide', 'trace', 'may be a recording'],
     ['./trace', 'trace', 'is also an input'],
     ['trace', '- <trace', 'is also an input'],
   ])('does not overwrite %s if it reads %s', (name, input, why) => {
@@ -148,13 +150,44 @@ test.each([
   expect(run(args)).toEqual(answer(2, why));
 });
 
-test.each(['real', 'a'])('%s reads the same in UTF-16, with or without a BOM', (name) => {
-  const little = Buffer.from(`\uFEFF${read(name).replaceAll('\n', '\r\n')}`, 'utf16le');
+test.each(['real', 'a'])('%s reads the same with a BOM and any line ending', (name) => {
   const clean = run(name);
-  for (const bytes of [little, little.subarray(2), Buffer.from(little).swap16()]) {
-    write('saved', bytes);
+  for (const ending of ['\r\n', '\r']) {
+    write('saved', `\uFEFF${read(name).replaceAll('\n', ending)}`);
     expect(run('saved')).toEqual(clean);
   }
+});
+
+test('a CRLF that spans two chunks ends one line', () => {
+  write('saved', `${' '.repeat(65_535)}\r\n{}\r\n`);
+  expect(run('saved')).toEqual(answer(2, 'line 2:'));
+});
+
+test.each(['real', 'a'])('%s is rejected in UTF-16, with or without a BOM', (name) => {
+  const little = Buffer.from(`\uFEFF${read(name)}`, 'utf16le');
+  const big = Buffer.from(little).swap16();
+  for (const bytes of [little, little.subarray(2), big, big.subarray(2)]) {
+    write('saved', bytes);
+    expect(run('saved')).toEqual({ status: 2, output: expect.stringMatching(/UTF-16.*UTF-8/) });
+  }
+});
+
+test.each([
+  ['the end of the file', ''],
+  ['NUL bytes', '\0\0\0'],
+  ['a restart', '\n\n'],
+])('a record that is truncated inside a character and followed by %s is skipped', (_, after) => {
+  const bytes = Buffer.from(read('real'));
+  write(
+    'saved',
+    Buffer.concat([bytes.subarray(0, bytes.lastIndexOf('é') + 1), Buffer.from(after)]),
+  );
+  expect(run('saved')).toEqual(answer(0, 'is truncated'));
+});
+
+test('a name may contain the replacement character', () => {
+  write('saved', read('a').replace('"x"', '"\uFFFD"'));
+  expect(run('saved')).toEqual(run('a'));
 });
 
 describe('large input', () => {

@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Environment, optionsFromEnv } from '../../../src/tools/env/index.ts';
 import { parseSecrets } from '../../../src/tools/env/secret-list.ts';
@@ -154,10 +155,20 @@ test.each([
   ['UTF-16 without a BOM', Buffer.from(key, 'utf16le'), 'UTF-16'],
   ['UTF-16 in big endian', Buffer.from(`\uFEFF${key}`, 'utf16le').swap16(), 'UTF-16'],
   ['Latin-1', Buffer.from('schöne Grüße', 'latin1'), 'not UTF-8 text'],
-  ['random bytes', digest('raw'), 'not UTF-8 text'],
+  ['random bytes', digest('raw'), 'not UTF-8 text.*Save it as UTF-8, or .* keygen'],
+  ['gzip', gzipSync(key), 'not UTF-8 text'],
+  ['a NUL after the key', Buffer.from(`${key}\0`), 'contains a NUL character'],
   ['200,000 spaces', Buffer.from(`a${' '.repeat(200_000)}b`), 'limit of 65,536 bytes'],
 ])('rejects a secret file: %s', (_, bytes, cause) => {
-  expect(() => read({ LOCKMESH_SECRET_FILE: file(bytes) })).toThrow(cause);
+  const message = new RegExp(`^Check LOCKMESH_SECRET_FILE: (?!.*(${key}|Grü)).*${cause}`);
+  expect(() => read({ LOCKMESH_SECRET_FILE: file(bytes) })).toThrow(message);
+});
+
+test.each(['CA', 'CERT', 'KEY'])('rejects a TLS %s file in UTF-16', (name) => {
+  const pem = Buffer.from(readFileSync('test/support/certificates/cert.pem', 'utf8'), 'utf16le');
+  expect(() => read({ [`LOCKMESH_TLS_${name}_FILE`]: file(pem) })).toThrow(
+    /UTF-16.*Save it as UTF-8, in PEM format/,
+  );
 });
 
 const fileKinds = ['SECRET', 'TLS_CA', 'TLS_CERT', 'TLS_KEY'];
