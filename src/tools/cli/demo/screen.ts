@@ -3,17 +3,17 @@
  * of a terminal. The output is plain text if stdout is not a terminal.
  */
 
-import { hasColor, isScreen, printJson } from '../output.ts';
+import { isScreen, printJson, type Style, styled } from '../output.ts';
 
-const colors: Readonly<Record<string, number>> = {
-  a: 36,
-  b: 33,
-  c: 35,
-  d: 36,
-  e: 33,
-  f: 35,
-  g: 36,
-  register: 34,
+const colors: Readonly<Record<string, Style>> = {
+  a: 'cyan',
+  b: 'yellow',
+  c: 'magenta',
+  d: 'cyan',
+  e: 'yellow',
+  f: 'magenta',
+  g: 'cyan',
+  register: 'blue',
 };
 const startedAt = performance.now();
 let liveShownAt = 0;
@@ -26,25 +26,25 @@ export function switchToJson(): void {
 }
 
 export function title(text: string): void {
-  print(`\n${styled(text, 1)}\n`);
+  print(`\n${styled('bold', text)}\n`);
 }
 
 export function chapter(text: string): void {
-  print(`\n${styled(text, 1)}`);
+  print(`\n${styled('bold', text)}`);
 }
 
 /** Prints one event, with the elapsed time and its source. */
 export function say(who: string, text: string): void {
   if (isJson) return printJson({ at: Date.now(), who, text });
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(2).padStart(6);
-  print(`${styled(`${seconds} s`, 2)}  ${styled(who.padEnd(9), colors[who] ?? 1)} ${text}`);
+  print(`${styled('dim', `${seconds} s`)}  ${label(who)} ${text}`);
 }
 
 /** Replaces the live status line, at most every 40 ms. Does nothing unless on a terminal. */
 export function live(who: string, text: string): void {
   if (isJson || !isScreen() || performance.now() - liveShownAt < 40) return;
   liveShownAt = performance.now();
-  process.stdout.write(`\r\x1b[2K          ${styled(who.padEnd(9), colors[who] ?? 1)} ${text}`);
+  process.stdout.write(`\r\x1b[2K          ${label(who)} ${text}`);
   isLive = true;
 }
 
@@ -55,16 +55,16 @@ export function table(rows: readonly (readonly (string | number)[])[]): void {
   );
   for (const [index, row] of rows.entries()) {
     const line = row.map((cell, column) => aligned(cell, widths[column] ?? 0)).join('   ');
-    print(`          ${index === 0 ? styled(line, 2) : line}`);
+    print(`          ${index === 0 ? styled('dim', line) : line}`);
   }
 }
 
 export function good(text: string): string {
-  return styled(text, 32);
+  return isJson ? text : styled('green', text);
 }
 
 export function bad(text: string): string {
-  return styled(text, 31);
+  return isJson ? text : styled('red', text);
 }
 
 /** Formats a duration as `1.23 s`, or as `4.5 ms` if it is below 100 ms. */
@@ -82,6 +82,6 @@ function print(line: string): void {
   isLive = false;
 }
 
-function styled(text: string, code: number): string {
-  return hasColor() && !isJson ? `\x1b[${code}m${text}\x1b[0m` : text;
+function label(who: string): string {
+  return styled(colors[who] ?? 'bold', who.padEnd(9));
 }
