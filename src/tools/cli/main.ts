@@ -2,23 +2,22 @@
 /** The entry point of the `lockmesh` CLI. */
 
 import { CommanderError } from 'commander';
-import { commandFirst, createProgram } from './commands.ts';
+import { createProgram } from './commands.ts';
 import { Failure, printFailure } from './failure.ts';
 import { exitWhenOutputFails, keepOutputBlocking } from './output.ts';
 
 const args = process.argv.slice(2);
 
 const program = createProgram(args);
-const words = commandFirst(program, args);
-if (words[0] === 'run') keepOutputBlocking();
+if (args[0] === 'run') keepOutputBlocking();
 exitWhenOutputFails();
 program
-  .parseAsync(words, { from: 'user' })
+  .parseAsync(args, { from: 'user' })
   .catch(fail)
   .then(() => {
     // Force an exit on Windows, where Node cannot cancel a dial to a paused peer and would wait
     // 30 s for it. Also after `run`, because a timer of a preloaded module would keep it running.
-    if (process.platform !== 'win32' && words[0] !== 'run') return;
+    if (process.platform !== 'win32' && args[0] !== 'run') return;
     process.stdout.write('', () => process.stderr.write('', () => process.exit()));
   });
 
@@ -29,7 +28,13 @@ function fail(error: unknown): void {
   if (!(error instanceof CommanderError)) printFailure(error, flags);
   else if (error.exitCode === 0) process.exitCode = 0;
   else if (error.code === 'commander.help') process.exitCode = 2;
-  else printFailure(new Failure('usage', sentenceOf(error), 'See: npx lockmesh --help'), flags);
+  else printFailure(new Failure('usage', sentenceOf(error), fixForUsage()), flags);
+}
+
+function fixForUsage(): string {
+  return args[0]?.startsWith('-')
+    ? 'Put the command before its flags: npx lockmesh COMMAND FLAGS'
+    : 'See: npx lockmesh --help';
 }
 
 function sentenceOf({ message }: CommanderError): string {

@@ -81,10 +81,12 @@ test('--version prints the version of the package', async () => {
   expect(await run(['--version'])).toEqual({ code: 0, stdout: `${packageVersion}\n`, stderr: '' });
 });
 
-test('flags may precede the command, even if a flag value is a command name', async () => {
-  const { b, env } = await startMesh();
-  const { LOCKMESH_URL: url = '', ...others } = env;
-  await b.acquire('status');
-  const args = ['--url', url, '--json', '--timeout=9s', '--search', 'status', 'locks'];
-  expect(JSON.parse((await run(args, others)).stdout).locks).toMatchObject([{ name: 'status' }]);
+test.each([
+  ['--secret hunter2 status', '--secret'],
+  ['--secret=hunter2 status', '--secret'],
+  ['--shared run job -- true', '--shared'],
+])('%s is rejected, and the error shows the right order but no value', async (line, flag) => {
+  const fix = 'Put the command before its flags: npx lockmesh COMMAND FLAGS';
+  const stderr = `Unknown option '${flag}'. ${fix}\n`;
+  expect(await run(line.split(' '))).toEqual({ code: 2, stdout: '', stderr });
 });
