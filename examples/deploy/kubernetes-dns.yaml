@@ -8,12 +8,11 @@
 # port, `mesh` or `secret`, and let each rolling update finish before you start the next step.
 #
 # To switch from DNS to the Kubernetes API:
-#   1. While still using the DNS name, deploy lockmesh 0.2.0 or later, the pod label and the
-#      `containerPort`. Older versions refuse peers that use a different discovery source.
+#   1. While still using the DNS name, deploy the pod label and the `containerPort`.
 #   2. Run `kubectl apply -f kubernetes.yaml`. This creates the Role and then changes `discover`.
 #   3. Run `kubectl delete service billing-peers`.
 #
-# To switch back to DNS, which you must also do before rolling back to an older lockmesh version:
+# To switch back to DNS:
 #   1. If you have voter pods, run `kubectl delete -f kubernetes-voter-pods.yaml`, and wait until
 #      they are gone. The headless Service does not list them, which could cause split brain.
 #   2. Run `kubectl apply -f kubernetes-dns.yaml`.
