@@ -37,7 +37,7 @@ export const latencies: Readonly<
 export const delayUsMax = 60_000_000;
 
 /** The numeric fields of each kind of latency. */
-export const latencyKeys: {
+const latencyKeys: {
   readonly [Each in Latency as Each['kind']]: readonly (keyof Each)[];
 } = {
   constant: ['us'],
@@ -47,7 +47,7 @@ export const latencyKeys: {
   bimodal: ['usualUs', 'rareUs'],
 };
 
-/** Validates a latency for the `network` option. Unlike in a plan, extra fields are allowed. */
+/** Validates a latency for the `network` option. Extra fields are allowed. */
 export function isLatency(value: unknown): value is Latency {
   if (typeof value !== 'object' || value === null || !('kind' in value)) return false;
   const keys = Object.entries(latencyKeys).find(([kind]) => kind === value.kind)?.[1];

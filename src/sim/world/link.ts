@@ -207,7 +207,7 @@ export class Link {
   }
 }
 
-const mishaps: readonly Mishap[] = [
+export const mishaps: readonly Mishap[] = [
   'lost',
   'repeated',
   'reordered',

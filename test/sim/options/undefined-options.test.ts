@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { lockCommands, simPlan } from '../../../src/sim/fast-check.ts';
+import { lockCommands } from '../../../src/sim/fast-check.ts';
 import {
   checkHistory,
   checkTrace,
@@ -121,15 +121,10 @@ test('scenario calls use the defaults for undefined options', async () => {
   });
 });
 
-test('swarms, commands and plans use the defaults for undefined options', () => {
+test('swarms and commands use the defaults for undefined options', () => {
   expect(swarm({ for: undefined, kinds: undefined })).toEqual(swarm());
   const script = { length: undefined, names: undefined, nodes: undefined, steals: undefined };
   expect(firstOf(lockCommands(script))).toEqual(firstOf(lockCommands()));
-  const drawn = {
-    ...{ faults: undefined, hasClients: undefined, hasDisk: undefined, leaseMs: undefined },
-    ...{ members: undefined, strategy: undefined, voters: undefined },
-  };
-  expect(firstOf(simPlan(drawn))).toEqual(firstOf(simPlan()));
 });
 
 test('trace and history functions use the defaults for undefined options', async () => {

@@ -15,7 +15,6 @@ const calls = {
       sim.recordPeer(run.node(0).peer, new sim.HistoryRecorder({ now }), options);
     }),
   sleep: (options: never) => inRun((run) => run.node(0).run(({ sleep }) => sleep(1, options))),
-  toJepsen: (options: never) => sim.toJepsen([], options),
   traceToHtml: (options: never) => sim.traceToHtml([], options),
   traceToMermaid: (options: never) => sim.traceToMermaid([], options),
 };
@@ -32,19 +31,18 @@ test.each([
   ['checkHistory', { budget: Number.NaN }, 'the "budget" option must be a number'],
   ['checkTrace', { clockSkew: '5' }, 'clockSkew must be a non-negative number of milliseconds'],
   ['checkTrace', { without: 'tokens' }, 'the "without" option must be an array'],
-  ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, told-first'],
+  ['checkTrace', { without: ['exclusive'] }, 'must be one of exclusion, tokens'],
   ['partition', { breaks: 'no' }, 'the "breaks" option must be true or false'],
-  ['toJepsen', { model: 'mutx' }, 'the "model" option must be one of mutex, cas-register'],
   ['traceToMermaid', { last: 'all' }, 'the "last" option must be a number'],
 ] as const)('%s rejects %o', async (name, options, message) => {
   await expect(async () => calls[name](options as never)).rejects.toThrow(message);
 });
 
-test('a SimProcess is accepted as the options of sleep() and of a HistoryRecorder', async () => {
+test('a SimProcess is rejected as the options of sleep() and of a HistoryRecorder', async () => {
   await inRun(async (run) => {
-    await run.node(0).run(async (process) => {
-      await expect(process.sleep(1, process)).resolves.toBeUndefined();
-      expect(new sim.HistoryRecorder(process).operations).toEqual([]);
+    await run.node(0).run((process) => {
+      expect(() => process.sleep(1, process)).toThrow('unknown option "id"');
+      expect(() => new sim.HistoryRecorder(process)).toThrow('unknown option "id"');
     });
   });
 });

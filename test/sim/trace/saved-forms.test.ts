@@ -56,7 +56,6 @@ describe.each([
 test.each<[string, () => unknown]>([
   ['the trace viewer', () => sim.traceToHtml(trace, { title: name })],
   ['Mermaid', () => sim.traceToMermaid(trace).replaceAll('#58;', ':')],
-  ['ShiViz', () => sim.traceToShiviz(trace)],
   ['a finding', () => sim.checkTrace(withOtherOutputs()).findings[0]?.message],
   ['a verdict', () => Object(sim.checkHistory(history)).message],
   ['the reason of a verdict', () => Object(sim.checkHistory(history)).reason],

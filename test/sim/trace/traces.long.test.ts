@@ -2,7 +2,6 @@
 
 import { Script } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { traceToShiviz } from '../../../src/sim/deprecated/to-shiviz.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { formatTrace } from '../../../src/sim/trace/format-trace.ts';
 import { readTrace, TraceSyntaxError } from '../../../src/sim/trace/read-trace.ts';
@@ -94,23 +93,6 @@ describe('a timeline', () => {
       [[2, 1], 100],
     ]);
   });
-});
-
-test('in ShiViz output, each host clock advances by one and cites no future event', () => {
-  const [header, blank, ...lines] = traceToShiviz(trace).trimEnd().split('\n');
-  expect(header).toBe('(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)');
-  expect(blank).toBe('');
-  const counts = new Map<string, number>();
-  for (let index = 0; index < lines.length; index += 2) {
-    const [, host = '', json = ''] = /^(\S*) (\{.*\})$/.exec(lines[index] ?? '') ?? [];
-    const clock = JSON.parse(json) as Record<string, number>;
-    expect(clock[host]).toBe((counts.get(host) ?? 0) + 1);
-    counts.set(host, clock[host] ?? 0);
-    for (const [other, count] of Object.entries(clock)) {
-      expect(count).toBeLessThanOrEqual(counts.get(other) ?? 0);
-    }
-  }
-  expect(lines.length).toBeGreaterThan(100);
 });
 
 test('Mermaid output has only valid lines, with no angle brackets in their text', () => {

@@ -100,14 +100,13 @@ test.each([
 });
 
 test('writes each format with mode 0600, and can overwrite its own output', () => {
-  const args = 'trace --html page --out merged --shiviz log --mermaid diagram';
+  const args = 'trace --html page --out merged --mermaid diagram';
   expect([run(args).status, run(args).status]).toEqual([0, 0]);
-  for (const name of ['page', 'merged', 'log', 'diagram']) {
+  for (const name of ['page', 'merged', 'diagram']) {
     expect(fs.statSync(join(cwd, name)).mode & 0o777).toBe(0o600);
   }
   expect(read('page')).toContain('<title>trace</title>');
   expect(read('merged')).toContain('"id":"a:1"');
-  expect(read('log')).toContain('a {"a":1}');
   expect(read('diagram')).toContain('a->>b: prepare x');
 });
 
@@ -127,7 +126,7 @@ test.each([
   expect(read('judged')).toContain(`>${label}<`);
 });
 
-describe.each(['html', 'out', 'shiviz', 'mermaid'])('--%s', (flag) => {
+describe.each(['html', 'out', 'mermaid'])('--%s', (flag) => {
   test.each([
     ['real', 'trace', 'is a recording'],
     ['a', 'trace', 'is a recording'],

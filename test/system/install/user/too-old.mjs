@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { createPeer } from 'lockmesh';
 import { registerMetrics } from 'lockmesh/metrics';
-import { lockCommands, simPlan } from 'lockmesh/sim/fast-check';
+import { lockCommands } from 'lockmesh/sim/fast-check';
 import { register } from 'prom-client';
 
-for (const use of [lockCommands, simPlan]) {
-  assert.throws(() => use(), /requires fast-check 3 or newer, but you have 2\.25\.0\. Update/);
-}
+assert.throws(
+  () => lockCommands(),
+  /requires fast-check 3 or newer, but you have 2\.25\.0\. Update/,
+);
 const peer = await createPeer();
 assert.throws(() => registerMetrics(peer, register), /older than 13\.2\. Update prom-client/);
 assert.deepEqual(register.getMetricsAsArray(), []);
