@@ -42,6 +42,8 @@ export interface Place {
   readonly isPaced?: boolean;
   /** Whether the links of a `meshOf` mesh act as plain sockets, instead of TLS sockets. */
   readonly isPlain?: boolean;
+  /** The wire versions of its peer, to act as a different release. */
+  readonly versions?: Runtime['versions'];
 }
 
 export class World {
@@ -67,6 +69,7 @@ export class World {
       lonePeers: null,
       isObservable: place.isObservable ?? false,
       hasUniqueIds: place.hasUniqueIds,
+      ...(place.versions && { versions: place.versions }),
       ...(place.isPaced && { hasFakeTimers: () => false }),
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,

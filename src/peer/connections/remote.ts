@@ -56,6 +56,7 @@ export type RemoteState =
       readonly state: 'up';
       readonly connection: Connection;
       readonly incarnation: Incarnation;
+      readonly version: number;
       readonly hasOtherAddresses: boolean;
       readonly isReporter: boolean;
       readonly sinceMs: number;
@@ -191,13 +192,14 @@ export class Remote {
   }
 
   linked(connection: Connection, peer: PeerIdentity, nowMs: number): void {
-    const { incarnation } = peer;
+    const { incarnation, version } = peer;
     const hasOtherAddresses = this.hasOtherAddresses(peer);
     const isReporter = peer.role === 'reporter';
     this.#state = {
       state: 'up',
       connection,
       incarnation,
+      version,
       hasOtherAddresses,
       isReporter,
       sinceMs: nowMs,

@@ -50,6 +50,8 @@ export interface CoreContext extends SharedContext {
    * before any other input.
    */
   onRestarted(inheritedInputs: readonly Input[]): void;
+  /** Called when a fixed voter cannot link with this peer, but may run its jobs (rule 15.8). */
+  onIncompatible(): void;
   /** Called when the peer cannot continue. */
   onFatal(error: LockmeshError): void;
 }

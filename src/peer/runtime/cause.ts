@@ -68,3 +68,11 @@ export interface FaultFacts {
 export interface Cause extends FaultFacts {
   readonly code: FaultCode;
 }
+
+/**
+ * Returns whether the fault is a process that responds, but refuses this peer until an operator
+ * intervenes.
+ */
+export function isMismatch(code: string | undefined): boolean {
+  return code === 'secret' || code === 'mesh' || code === 'tls' || code === 'version';
+}

@@ -143,7 +143,7 @@ function whyNoVote(voter: VoterStatus, { driver, durable, wallMs }: ViewSources)
   if (state === 'unreachable') return `unreachable for ${describeMs(wallMs - since)}, ${reason}`;
   if (reason !== null) return reason;
   if (self && driver.givesWay)
-    return 'not voting because another voter has different mesh-wide options';
+    return 'not voting because another voter has an incompatible version or mesh-wide options';
   const isSetBack = self && durable.setBackFrom !== undefined;
   return isSetBack
     ? "waiting for other voters because this peer's clock was set back"

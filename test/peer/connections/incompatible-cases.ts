@@ -1,0 +1,222 @@
+/**
+ * What peers do beside peers that refuse them (rules 3.7, 7.7 and 15.8). The cases do not use
+ * Vitest, so that the mutation runner can run them too.
+ */
+
+import { deepStrictEqual, equal, match, ok } from 'node:assert';
+import type { PeerWarning } from '../../../src/peer/api/events.ts';
+import type { PeerOptions } from '../../../src/peer/api/options.ts';
+import type { ScheduleOptions } from '../../../src/peer/api/schedule.ts';
+import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
+import { protocolVersions, steppingStone } from '../../../src/protocol/wire/version.ts';
+import { failureIn } from '../../search/mutation/search.ts';
+import { isSettled, openPeer, type Place, voterOptions, World } from '../../support/world.ts';
+import { foundingMs, lease, Service } from '../discovery/mesh-world.ts';
+
+type Cases = Readonly<Record<string, () => Promise<void>>>;
+
+/** Returns a host that runs the release `steps` minor releases after this one. */
+function release(steps: number): Place {
+  return { versions: { min: protocolVersions.min + steps, max: protocolVersions.max + steps } };
+}
+
+const minute = 60_000;
+const newSecret = { secret: 'a new secret' };
+
+/** One job on several peers. A world starts one second after a full minute. */
+class Job {
+  readonly runs: string[] = [];
+  readonly skips: PeerWarning[] = [];
+
+  scheduleOn(peer: MeshPeer, options: ScheduleOptions = {}): void {
+    this.#listenTo(peer);
+    peer.schedule('job', minute, ({ due }) => this.runs.push(`${due.getUTCMinutes()}`), options);
+  }
+
+  async callOn(peer: MeshPeer, id: string): Promise<void> {
+    this.#listenTo(peer);
+    await peer.singleton('job', () => this.runs.push(id), { per: 'fire' })(id);
+  }
+
+  #listenTo(peer: MeshPeer): void {
+    peer.on('warning', (warning) => warning.type === 'job-skipped' && this.skips.push(warning));
+  }
+}
+
+function advanceTo(world: World, ms: number): Promise<void> {
+  return world.advance(ms - world.now);
+}
+
+/** New peers wait beside an old one, which runs the job at minute 1 and then exits. */
+async function deploy(job: Job, startNew: (service: Service) => Promise<void>): Promise<World> {
+  const service = new Service();
+  const { world } = service;
+  const [old] = await service.form('a');
+  job.scheduleOn(old);
+  await startNew(service);
+  await advanceTo(world, minute + 1_000);
+  deepStrictEqual(job.runs, ['1']);
+  service.crash('a');
+  service.listed.delete('a');
+  await advanceTo(world, 2 * minute - 1_000);
+  return world;
+}
+
+function skipsRun(machines: string, options: PeerOptions, place?: Place): () => Promise<void> {
+  return async () => {
+    const job = new Job();
+    const world = await deploy(job, async (service) => {
+      // Only the first new peer reaches the old one.
+      service.world.network.silence('a', 'c');
+      for (const machine of machines) {
+        job.scheduleOn(await service.start(machine, options, place));
+        await service.world.advance(2_000);
+      }
+    });
+    await world.advance(2_000);
+    deepStrictEqual(job.runs, ['1', '2']);
+    equal(job.skips.length, machines.length);
+    match(job.skips[0]?.message ?? '', /T00:01:00.*refused this one.*call job\.run\(\)/);
+  };
+}
+
+function openVoter(world: World, id: string, options: PeerOptions, place?: Place) {
+  return openPeer(world, { ...voterOptions(id, [...'abc']), lease, ...options }, place);
+}
+
+async function restart(world: World, peer: MeshPeer, options: PeerOptions): Promise<MeshPeer> {
+  await world.run(peer.close(), 100);
+  return await openVoter(world, peer.id, options);
+}
+
+/** Voter a has a new secret, and waits while b and c form a quorum with the old one. */
+async function changingSecret(): Promise<{ world: World; a: MeshPeer; b: MeshPeer }> {
+  const world = new World();
+  const b = await openVoter(world, 'b', { secret: 'an old secret' });
+  await openVoter(world, 'c', { secret: 'an old secret' });
+  const a = await openVoter(world, 'a', newSecret);
+  await world.run(b.ready(), 2 * lease);
+  return { world, a, b };
+}
+
+const jobs: Cases = {
+  'a run is not repeated after a deploy that changes the secret': skipsRun('b', newSecret),
+  'a run is not repeated after a deploy that skips a release': skipsRun('b', {}, release(2)),
+  'a run is not repeated by a peer that only follows a refused peer': skipsRun('bc', newSecret),
+
+  'a job with retries starts after a deploy that changes the secret': async () => {
+    const job = new Job();
+    await deploy(job, async (service) => {
+      job.scheduleOn(await service.start('b', newSecret), { retries: 1 });
+    });
+    deepStrictEqual(job.runs, ['1', '1']);
+  },
+
+  'a run is not repeated after fixed voters change their secret': async () => {
+    const { world, a, b } = await changingSecret();
+    const job = new Job();
+    for (const peer of [a, b]) job.scheduleOn(peer);
+    await advanceTo(world, minute + 1_000);
+    await restart(world, b, newSecret);
+    await advanceTo(world, 2 * minute + 1_000);
+    deepStrictEqual(job.runs, ['1', '2']);
+    equal(job.skips.length, 1);
+  },
+
+  'a singleton skips only the calls that it made while it was refused': async () => {
+    const service = new Service({ lease: 10_000, discoveryDelay: 1_000 });
+    const { world } = service;
+    const job = new Job();
+    const old = await service.start('a');
+    await world.run(old.ready(), 30_000);
+    const next = await service.start('b', newSecret);
+    await world.advance(1_000);
+    await world.run(job.callOn(old, 'first'));
+    await world.run(old.close(), 100);
+    service.listed.delete('a');
+    await world.advance(5_000);
+    await world.run(job.callOn(next, 'first'), 10_000);
+    await world.run(job.callOn(next, 'second'));
+    deepStrictEqual(job.runs, ['first', 'second']);
+    match(job.skips[0]?.message ?? '', /"first".*refused this one/);
+  },
+
+  'a refusing stranger costs no call of a peer that joins a running mesh': async () => {
+    const service = new Service();
+    await service.form('b');
+    await service.start('a', newSecret);
+    const job = new Job();
+    service.lists.set('c', ['a', 'c']);
+    const joining = await service.start('c');
+    const call = job.callOn(joining, 'first');
+    await service.world.advance(100);
+    service.lists.delete('c');
+    await service.world.run(call, foundingMs);
+    deepStrictEqual(job.runs, ['first']);
+  },
+
+  'a refusing voter that is met with a quorum costs no run': async () => {
+    const { world, a, b } = await changingSecret();
+    const job = new Job();
+    job.scheduleOn(b);
+    await advanceTo(world, 2 * minute + 1_000);
+    deepStrictEqual(job.runs, ['1', '2']);
+    equal(await isReady(world, a), false);
+  },
+};
+
+async function isReady(world: World, peer: MeshPeer): Promise<boolean> {
+  await world.advance(10 * lease);
+  return await isSettled(world, peer.ready());
+}
+
+function messagesOf(peer: MeshPeer): string[] {
+  const messages: string[] = [];
+  peer.on('warning', ({ message }) => messages.push(message));
+  return messages;
+}
+
+const versions: Cases = {
+  'new voters wait until a voter that is too old has stopped': async () => {
+    const world = new World();
+    const old = await openPeer(world, { ...voterOptions('a', ['a']), lease }, release(-2));
+    await world.run(old.ready(), lease);
+    const b = await openVoter(world, 'b', {});
+    await openVoter(world, 'c', {});
+    const heard = [old, b].map(messagesOf);
+    equal(await isReady(world, b), false);
+    for (const messages of heard) ok(messages.join().includes(`lockmesh ${steppingStone} first`));
+    await world.run(old.close(), 100);
+    equal(await isReady(world, b), true);
+  },
+
+  'no mesh is bootstrapped beside a peer that is too old': async () => {
+    const service = new Service();
+    const old = await service.start('a', {}, release(-2));
+    await service.world.run(old.ready(), foundingMs);
+    const next = await service.start('b');
+    const messages = messagesOf(next);
+    equal(await isReady(service.world, next), false);
+    match(messages.join(), new RegExp(`too old.*lockmesh ${steppingStone} first`));
+  },
+
+  'a voter admits no two members that are two releases apart': async () => {
+    const world = new World();
+    const options = { ...voterOptions('a', ['a']), lease, members: true };
+    const openMember = (id: string, place: Place) =>
+      openPeer(world, { ...options, id, listen: undefined }, place);
+    await openPeer(world, options);
+    const previous = await openMember('m', release(-1));
+    equal(await isReady(world, previous), true);
+    const next = await openMember('n', release(1));
+    const messages = messagesOf(next);
+    equal(await isReady(world, next), false);
+    match(messages.join(), /on n and m are two minor releases apart/);
+    await world.run(previous.close(), 100);
+    equal(await isReady(world, next), true);
+  },
+};
+
+export const incompatibleCases: Cases = { ...jobs, ...versions };
+
+export const failureOf: ReturnType<typeof failureIn> = failureIn(incompatibleCases);
