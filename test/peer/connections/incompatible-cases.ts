@@ -66,12 +66,10 @@ function skipsRun(machines: string, options: PeerOptions, place?: Place): () => 
   return async () => {
     const job = new Job();
     const world = await deploy(job, async (service) => {
-      // Only the first new peer reaches the old one.
+      // Only the first new peer reaches the old one. The second follows it for the first lease.
       service.world.network.silence('a', 'c');
-      for (const machine of machines) {
-        job.scheduleOn(await service.start(machine, options, place));
-        await service.world.advance(2_000);
-      }
+      await advanceTo(service.world, minute - lease / 4);
+      for (const machine of machines) job.scheduleOn(await service.start(machine, options, place));
     });
     await world.advance(2_000);
     deepStrictEqual(job.runs, ['1', '2']);
