@@ -46,7 +46,7 @@ const livenessFileName = /^[\da-f]{10}\.held$/;
 
 /**
  * On macOS, a peer locks a liveness file next to its socket file, and the kernel releases the lock
- * when the process exits. Peers of 0.2.0 or earlier have no liveness file.
+ * when the process exits.
  */
 export class LivenessFiles implements ExitProof {
   #file: number | null = null;
@@ -99,7 +99,7 @@ export class LivenessFiles implements ExitProof {
   }
 
   /**
-   * Finds peers by their liveness files, because a peer of an older release may have deleted a
+   * Finds peers by their liveness files, because a peer that ignores those files may have deleted a
    * paused peer's socket file, which the paused peer cannot restore.
    */
   findUnlisted(directory: string, listed: readonly string[]): readonly string[] {

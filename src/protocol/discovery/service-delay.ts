@@ -7,7 +7,7 @@
 import type { ListingView } from './listing.ts';
 import type { LinkedNote } from './report.ts';
 
-/** The default delay. A peer before 0.6.0 reports none, and is assumed to have at least this. */
+/** The default delay. A peer with Kubernetes reports none, and is assumed to have at least this. */
 const assumedMs = 30_000;
 
 export class ServiceDelay {

@@ -20,7 +20,7 @@ export function voteValidityMs({ leaseMs, maxClockDrift }: Lease): number {
 /**
  * Returns how long a vote is fresh after the echoed stamp (rule 5.10). This is less than half of
  * `voteValidityMs`, so a new holder's votes outlast the fresh votes of any competing round. Peers
- * with wire version 3 rely on each other to use this same formula.
+ * of all releases rely on each other to use this same formula.
  */
 export function freshMs(lease: Lease): number {
   return Math.floor(0.4 * voteValidityMs(lease));

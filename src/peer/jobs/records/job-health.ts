@@ -7,7 +7,7 @@ import type { JobHealth, LastRun } from './last-run.ts';
 export function healthAfter({ end, prior, startedAt }: LastRun): JobHealth {
   if (end === null) return prior ?? { failures: 0 };
   if (end.outcome !== 'failed') return { failures: 0, lastSuccessAt: startedAt + end.afterMs };
-  // Peers before 0.5.0 record errors without redacting them.
+  // A run that was saved before 0.5.0 has an unredacted error.
   const lastError = end.error && redact(end.error);
   return { ...prior, failures: (prior?.failures ?? 0) + 1, lastError };
 }
