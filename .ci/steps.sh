@@ -73,11 +73,3 @@ install_programs() {
   PATH="$directory/compose/bin:$directory/kubernetes/bin:$PATH:$directory/deno/bin"
   PATH="$PATH:$(ls -dv /usr/lib/postgresql/*/bin | tail -n 1)"
 }
-
-# Runs the script $1 for every second release, starting with the first ($2 is 1) or the second (2).
-for_half_of_the_releases() {
-  local commits
-  commits=$(npm run -s test:compat -- --list | cut -d: -f1 | sed -n "$2~2p")
-  [ -n "$commits" ]
-  for commit in $commits; do step npm run "$1" -- --only "$commit: "; done
-}

@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # some long tests build earlier releases
+          fetch-depth: 0 # some long tests build the last release
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:

@@ -1,9 +1,8 @@
 /** The `schedules` suite: the cost of registering and running jobs, next to the last release. */
 
-import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
 import { projectRoot } from '../../test/support/project-root.ts';
-import { build, bundlePeer, releases } from '../../test/support/released.ts';
+import { build, bundlePeer, lastRelease } from '../../test/support/released.ts';
 import type { ScheduleFlags } from '../flags.ts';
 import { mediansOf, type Raw } from '../scale/raw.ts';
 import type { Stage } from '../stage.ts';
@@ -16,7 +15,7 @@ export async function runSchedules(
   { say }: Stage,
 ): Promise<{ readonly medians: Raw }> {
   const entries = {
-    released: (await build(releases.at(-1) ?? assert.fail())).entry,
+    released: (await build(lastRelease)).entry,
     today: await bundlePeer(projectRoot()),
   };
   const sizes = measures.map((size) => {

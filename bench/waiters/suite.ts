@@ -1,8 +1,7 @@
 /** The `waiters` suite: the cost of a crashed waiter or a handoff, next to the last release. */
 
-import assert from 'node:assert/strict';
 import { projectRoot } from '../../test/support/project-root.ts';
-import { build, bundlePeer, releases } from '../../test/support/released.ts';
+import { build, bundlePeer, lastRelease } from '../../test/support/released.ts';
 import { withChildren } from '../children.ts';
 import type { WaiterFlags } from '../flags.ts';
 import type { Raw } from '../scale/raw.ts';
@@ -67,7 +66,7 @@ export async function runWaiters(
   const current = await bundlePeer(projectRoot());
   const sides = [
     { side: 'current', entry: current },
-    { side: 'released', entry: (await build(releases.at(-1) ?? assert.fail())).entry },
+    { side: 'released', entry: (await build(lastRelease)).entry },
   ];
   const lease = quick ? 3_000 : 10_000;
   const loads = loadRows.filter(({ measure }) => measures.includes(measure));

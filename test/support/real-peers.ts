@@ -1,8 +1,4 @@
-/**
- * Starts real peers for one test, in single-host mode or on loopback. This file imports only an
- * entry point from `src`, because `npm run test:compat` skips a release's tests if they import an
- * internal file.
- */
+/** Starts real peers for one test, in single-host mode or on loopback. */
 
 import { createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,9 +1,8 @@
 /**
- * The releases whose peers and programs must work with the current code. Each is built from the Git
- * history in a temporary directory, with the dependencies in its own lock file.
+ * The releases that the current code is tested against. Each is built from the Git history in a
+ * temporary directory, with the dependencies in its own lock file.
  */
 
-import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,12 +13,8 @@ import { projectRoot } from './project-root.ts';
 
 export interface Release {
   readonly commit: string;
-  /** The directory of ids.ts, input.ts and output.ts. */
-  readonly model: string;
-  /** The directory of events.ts. */
-  readonly api: string;
-  /** The tests of its examples that main.ts leaves to compat.ts, as patterns. */
-  readonly skipped: readonly string[];
+  /** The source file of the CLI. */
+  readonly cli: string;
 }
 
 export interface BuiltRelease extends Release {
@@ -28,66 +23,15 @@ export interface BuiltRelease extends Release {
   readonly entry: string;
 }
 
-const usual = { model: 'src/protocol/model', api: 'src/peer/api', skipped: [] };
+/** Its programs must keep working, and its meshes must upgrade one instance at a time. */
+export const lastRelease: Release & { readonly version: string } = {
+  commit: 'eb30bfa1',
+  cli: 'src/tools/cli/main.ts',
+  version: '0.7.2',
+};
 
-/** Oldest first. The first three all have the version 0.1.0, so a commit identifies a release. */
-export const releases: readonly Release[] = [
-  {
-    commit: '7da2199', // 0.1.0
-    model: 'src/protocol',
-    api: 'src/peer',
-    // What examples/simulate.ts prints has the wording of messages, which may change. And leader.ts
-    // expects `election.run()` to reject when the program closes its peer: it resolves now.
-    skipped: ['simulate finds', 'leader is seen'],
-  },
-  { commit: '40e1636', ...usual }, // 0.1.0
-  { commit: '4c293409', ...usual }, // 0.1.0
-  { commit: 'd64ef6bf', ...usual }, // 0.2.0
-  { commit: 'ff235ef4', ...usual }, // 0.3.0
-  { commit: '29054ce6', ...usual }, // 0.4.0
-  { commit: 'b91cc7a3', ...usual }, // 0.5.0
-  { commit: '84790533', ...usual }, // 0.6.0
-  { commit: '4acbe076', ...usual }, // 0.7.0
-  { commit: '9524840d', ...usual }, // 0.7.1
-  { commit: 'eb30bfa1', ...usual }, // 0.7.2
-];
-
-/** The first release with each feature. All later releases have it too. */
-const firstReleaseWith = {
-  /** Peers answer observers. */
-  reports: '40e1636',
-  /** The `discover` option, and records of jobs. */
-  discover: '4c293409',
-  /** Peers take over an exited process's locks in single-host mode (rule 13.16). */
-  takeovers: 'd64ef6bf',
-  /** `discover` accepts `kubernetes:`. */
-  kubernetes: 'd64ef6bf',
-  /** Every survivor carries its locks into a new mesh in single-host mode (rule 13.17). */
-  carriedLocks: 'ff235ef4',
-  /** Peers on macOS write and read `NAME.held`, which proves an exit. */
-  heldFile: 'ff235ef4',
-  /** Holders renew the votes of exited voters (rule 13.21). */
-  exitedVoterRenewal: '29054ce6',
-  /** Job runs are saved to disk in single-host mode (rule 15.20). */
-  savedRuns: '29054ce6',
-  /** A run starts late after a graceful restart (rule 15.30). */
-  shutdownNotes: '4acbe076',
-  /** A single voter probes its members' ports, and `doctor` reports the closed ones. */
-  memberProbes: '4acbe076',
-} as const;
-
-export function supports(
-  release: Pick<Release, 'commit'>,
-  feature: keyof typeof firstReleaseWith,
-): boolean {
-  return positionOf(release.commit) >= positionOf(firstReleaseWith[feature]);
-}
-
-function positionOf(commit: string): number {
-  const position = releases.findIndex((release) => release.commit === commit);
-  assert(position >= 0, `${commit} is not a release`);
-  return position;
-}
+/** The newest release whose wire version the current code refuses. */
+export const refusedRelease: Release = { commit: '40e1636', cli: 'src/cli/main.ts' };
 
 /** How much of the output of a failed program is shown. */
 const linesMax = 40;
@@ -153,6 +97,20 @@ export async function bundlePeer(folder: string): Promise<string> {
     output: { dir: 'dist/peer' },
   });
   return join(folder, 'dist/peer/index.js');
+}
+
+/** Bundles a release's CLI, without the web pages. @returns the path of the program */
+export async function bundleCli({ cli, folder }: BuiltRelease): Promise<string> {
+  await bundle({
+    cwd: folder,
+    input: `./${cli}`,
+    platform: 'node',
+    // Only a full build generates built.js, which is part of the trace viewer.
+    external: [/^(?!@oxc-project)[@a-z]/, /\/built\.js$/],
+    transform: { target: 'node20.19' },
+    output: { dir: 'dist/cli' },
+  });
+  return join(folder, 'dist/cli/main.js');
 }
 
 async function requireHistory(root: string, commit: string): Promise<void> {

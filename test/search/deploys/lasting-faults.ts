@@ -32,7 +32,7 @@ export interface LastingFault {
   /** Whether every host that fixed voters serve must be served. */
   readonly isGuaranteed: boolean;
   /** The releases that this row may be worse than. Add one only if an issue accepts that. */
-  readonly mayBeWorseThan: readonly string[];
+  readonly mayBeWorseThan?: readonly string[];
 }
 
 /** The ways to assign the roles to the three voters. */
@@ -86,7 +86,6 @@ function rows(
         event,
         holdsLocks,
         isGuaranteed: hosts === 3 && singleFaults.includes(fault),
-        mayBeWorseThan: hosts === 6 && event.endsWith(' z') ? ['84790533'] : [],
       })),
     ),
   );

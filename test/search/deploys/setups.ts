@@ -118,7 +118,6 @@ export const setups: readonly Setup[] = [
   rows('60 s cache, at once', [3], cache(60), preStop, atOnce),
   rows('60 s cache, raises the delay', [3], cache(60), preStop, atOnce, {
     newPeer: { discoveryDelay: 65_000 },
-    mayBeWorseThan: ['29054ce6', 'b91cc7a3'],
   }),
   rows('300 s cache', [3], cache(300), manifest, { observeMs: 420_000 }),
 
@@ -154,6 +153,5 @@ export const setups: readonly Setup[] = [
   }),
   incidentRows('incident: power failure', {
     incident: { powerOffMs: 60_000 },
-    mayBeWorseThan: ['4acbe076'],
   }),
 ].flat();

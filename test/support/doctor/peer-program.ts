@@ -15,6 +15,12 @@ export interface Orders {
   started(): void;
   ready(): Promise<void>;
   acquire(): Promise<void>;
+  /** @returns whether the peer got the lock within `timeout`. It keeps the lock. */
+  take(name: string, timeout: number): Promise<boolean>;
+  holds(name: string): boolean;
+  /** Calls a job for a scheduled time. @returns whether it ran here */
+  fire(due: number): Promise<boolean>;
+  warnings(): string[];
   block(ms: number): void;
   close(): Promise<void>;
 }
@@ -25,10 +31,28 @@ Date.now = () => realNow() + clockAheadMs;
 const { createPeer }: typeof lockmesh = createRequire(import.meta.url)(library);
 
 const peer = await createPeer(options);
+const locks = new Map<string, lockmesh.Lock>();
+const warnings: string[] = [];
+peer.on('warning', ({ type, message }) => warnings.push(`${type}: ${message}`));
+
+async function take(name: string, timeout: number): Promise<boolean> {
+  try {
+    locks.set(name, await peer.acquire(name, { timeout }));
+    return true;
+  } catch (error) {
+    if (/^ERR_(LOCK_TIMEOUT|NO_QUORUM)$/.test(Object(error).code)) return false;
+    throw error;
+  }
+}
+
 takeOrders({
   started: () => {},
   ready: () => peer.ready(),
   acquire: async () => void (await peer.acquire(peer.id)),
+  take,
+  holds: (name) => locks.get(name)?.held === true,
+  fire: async (due) => (await peer.singleton('job', () => true, { per: 'fire' })(due)) === true,
+  warnings: () => warnings,
   block: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
   close: () => peer.close(),
 } satisfies Orders);

@@ -15,7 +15,7 @@ const lease = 6_000;
 /**
  * Requires that a new mesh forms, in which the member's lock is free only if the member lost it.
  *
- * @param libraries the entry point for each role that runs an earlier release
+ * @param libraries the entry point for each role that runs the last release
  */
 export async function stallBootstrap(
   machine: Machine,

@@ -1,4 +1,4 @@
-/** The kinds of calls. The upgrade test also runs them on peers of earlier releases. */
+/** The kinds of calls. The upgrade test also runs them on peers of the last release. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -8,9 +8,6 @@ import { type Call, names } from './call.ts';
 import type { Context } from './holder.ts';
 
 export const permits = 4;
-
-/** The kinds that the releases do not offer. */
-export const newKinds: readonly string[] = ['overlap: false', 'runOnce'];
 
 type Kind = (call: Call, context: Context) => Promise<unknown>;
 

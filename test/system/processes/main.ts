@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { type Release, releases, supports } from '../../support/released.ts';
+import { lastRelease, type Release } from '../../support/released.ts';
 import { isNode, printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { busyService } from './busy/service.ts';
 import type { Case } from './case.ts';
@@ -45,7 +45,7 @@ Usage: npm run test:faults -- [FLAG…] [NODE…]
   --only TEXT     runs the cases whose name contains the text
   --little        runs changes, scale and crowd in sizes that take seconds
   --defaults      runs discovery with the default lease and discoveryDelay
-  --release ID    runs busy on the release with this commit, for comparison
+  --last-release  runs busy on the last release, for comparison
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
   --trace DIR     where real peers without discover record their steps, for lockmesh trace
   NODE            up to five Node executables, which the processes use in turn
@@ -55,8 +55,8 @@ The suites from discovery to crowd create network namespaces, so they need root 
 const options = {
   ...selectionFlags,
   defaults: { type: 'boolean' },
+  'last-release': { type: 'boolean' },
   little: { type: 'boolean' },
-  release: { type: 'string' },
   seconds: { type: 'string' },
   seed: { type: 'string', default: String(randomInt(1e6)) },
   suite: { type: 'string', default: 'random' },
@@ -104,7 +104,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
     ['jobs', [jobWeek(1), jobWeek(2), { ...real(manyJobs), isHeavy: true }]],
-    ['busy', [busyService(releaseOf(values.release, suite))]],
+    ['busy', [busyService(releaseOf(values['last-release'], suite))]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', discoveryCases(plan)],
     ['ordinary-day', ordinaryDay(plan)],
@@ -118,14 +118,10 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
   return { runs: select(runs, values, 'Each --suite has its own cases.'), seed, suite };
 }
 
-function releaseOf(commit: string | undefined, suite: string): Release | undefined {
-  if (commit === undefined) return undefined;
-  assert(suite === 'busy', `The suite ${suite} runs only the current code. Remove --release`);
-  const usable = releases.filter((release) => supports(release, 'savedRuns'));
-  const release = usable.find((it) => it.commit === commit);
-  const commits = usable.map((it) => it.commit).join(', ');
-  assert(release, `--release must be one of ${commits}, received "${commit}"`);
-  return release;
+function releaseOf(isWanted: boolean | undefined, suite: string): Release | undefined {
+  if (!isWanted) return undefined;
+  assert(suite === 'busy', `The suite ${suite} runs only the current code. Remove --last-release`);
+  return lastRelease;
 }
 
 function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {

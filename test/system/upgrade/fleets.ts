@@ -1,5 +1,5 @@
 /**
- * Small fleets in which the only vote moves between a release and the current code, or in which
+ * Small fleets in which the only vote moves between the last release and the current code, or in which
  * either version bootstraps the mesh.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Tests voter selection, voting and job startup together. A service on three hosts, with the
- * default timeouts, is upgraded from a release, and loses the link between two hosts. An instance
+ * default timeouts, is upgraded from the last release, and loses the link between two hosts. An instance
  * is then killed while it waits for a lock, and restarts. Finally, the link is repaired and the
  * service is rolled back.
  *

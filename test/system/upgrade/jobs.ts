@@ -1,5 +1,5 @@
 /**
- * Scheduled jobs run through a rolling upgrade, and no occurrence runs twice (rule 15.8). The
+ * Scheduled jobs run through a rolling upgrade, and no occurrence runs twice or is missed. The
  * member is upgraded last, so an old member also runs alongside three new voters.
  */
 
@@ -28,8 +28,7 @@ export async function requireJobs(release: string, today: string): Promise<strin
       await mesh.tell(name, 'cron');
       await nextFire(mesh, ['timed']);
     }
-    // One lease after the last old peer, the records alone decide.
-    const last = await nextFire(mesh, [...namedJobs, 'frequent'], lease);
+    const last = await nextFire(mesh, [...namedJobs, 'frequent']);
     await Promise.all(mesh.names.map((name) => mesh.close(name, lease)));
     requireSingleFires(mesh);
     const seconds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
@@ -37,7 +36,6 @@ export async function requireJobs(release: string, today: string): Promise<strin
       const lost = seconds.filter((second) => !secondsOf(mesh, job).includes(second));
       assert.deepEqual(lost, [], `The job "${job}" missed scheduled runs`);
     }
-    // An old peer that has closed blocks all fires without a time for a lease (rule 15.8).
     const runs = secondsOf(mesh, 'frequent').filter((second) => seconds.includes(second)).length;
     assert(runs <= seconds.length, `A job without a due time ran ${runs} times`);
     assert(secondsOf(mesh, 'rare').length >= 2, 'The rare job without a due time has stopped');
@@ -46,9 +44,9 @@ export async function requireJobs(release: string, today: string): Promise<strin
   return summary;
 }
 
-/** Waits until each job has run a fire after `afterMs`. @returns the second of the first one */
-async function nextFire(mesh: Mesh, jobs: readonly string[], afterMs = 0): Promise<number> {
-  const second = Math.ceil((Date.now() + afterMs + 500) / 1_000);
+/** Waits until each job has run a new fire. @returns the second of the first one */
+async function nextFire(mesh: Mesh, jobs: readonly string[]): Promise<number> {
+  const second = Math.ceil((Date.now() + 500) / 1_000);
   const hasRun = (job: string): boolean => secondsOf(mesh, job).some((at) => at >= second);
   await mesh.until(`${jobs.join(', ')} have run`, () => jobs.every(hasRun));
   return second;

@@ -1,8 +1,8 @@
-/** Kills processes in a discovery directory that current peers share with peers of a release. */
+/** Kills processes in a discovery directory that current peers share with peers of the last release. */
 
 import assert from 'node:assert/strict';
 import { type Holder, Machine, settled } from '../../support/machine/machine.ts';
-import { type BuiltRelease, supports } from '../../support/released.ts';
+import type { BuiltRelease } from '../../support/released.ts';
 
 type Version = 'old' | 'new';
 
@@ -10,47 +10,30 @@ interface Kill {
   /** In the order of their start. Of two, the first votes. */
   readonly peers: readonly Version[];
   readonly killed: number;
-  readonly waits: 'a lease' | 'a moment';
-  /** An old bootstrapping peer waits until its own locks have expired. */
-  readonly losesLocks?: true;
   readonly system?: 'macOS';
 }
 
 const lease = 6_000;
-/** The results with a release that has no takeovers. */
 const kills: readonly Kill[] = [
-  // An old holder has not allowed a takeover.
-  { peers: ['new', 'old'], killed: 1, waits: 'a lease' },
-  { peers: ['new', 'new', 'old'], killed: 2, waits: 'a lease' },
-  // An old voter takes nothing over.
-  { peers: ['old', 'new'], killed: 1, waits: 'a lease' },
-  { peers: ['new', 'old', 'new'], killed: 2, waits: 'a lease' },
-  // The survivor founds.
-  { peers: ['old', 'new'], killed: 0, waits: 'a moment' },
-  { peers: ['new', 'old'], killed: 0, waits: 'a lease', losesLocks: true },
+  // A voter takes over the locks of a member.
+  { peers: ['new', 'old'], killed: 1 },
+  { peers: ['new', 'new', 'old'], killed: 2 },
+  { peers: ['old', 'new'], killed: 1 },
+  { peers: ['new', 'old', 'new'], killed: 2 },
+  { peers: ['new', 'old'], killed: 1, system: 'macOS' },
+  { peers: ['old', 'new'], killed: 1, system: 'macOS' },
+  // The survivor bootstraps.
+  { peers: ['old', 'new'], killed: 0 },
+  { peers: ['new', 'old'], killed: 0 },
+  { peers: ['old', 'new'], killed: 0, system: 'macOS' },
 ];
 
-/** The results on macOS with a release that has no held file. */
-const killsOnMacOs: readonly Kill[] = [
-  { peers: ['new', 'old'], killed: 1, waits: 'a lease' },
-  { peers: ['old', 'new'], killed: 1, waits: 'a lease' },
-  { peers: ['old', 'new'], killed: 0, waits: 'a moment' },
-];
-
-export async function requireKills(release: BuiltRelease): Promise<void> {
-  const { entry } = release;
-  for (const kill of kills) {
-    const { peers, killed } = kill;
-    await play(supports(release, 'takeovers') ? { peers, killed, waits: 'a moment' } : kill, entry);
-  }
-  for (const kill of killsOnMacOs) {
-    const waits = supports(release, 'heldFile') ? 'a moment' : kill.waits;
-    await play({ ...kill, waits, system: 'macOS' }, entry);
-  }
+export async function requireKills({ entry }: BuiltRelease): Promise<void> {
+  for (const kill of kills) await play(kill, entry);
 }
 
 async function play(kill: Kill, library: string): Promise<void> {
-  const { peers, killed, waits, losesLocks, system } = kill;
+  const { peers, killed, system } = kill;
   await using machine = new Machine();
   machine.system = system;
   const start = (version: Version) =>
@@ -66,16 +49,13 @@ async function play(kill: Kill, library: string): Promise<void> {
   const [x] = await Promise.all([waiter.ask('hold', 'x'), holder.end('kill')]);
   const tookMs = performance.now() - killedAt;
   console.log(`${tookMs.toFixed()} ms after a kill of peer ${killed + 1} of ${peers.join(', ')}`);
-  assert(
-    waits === 'a lease' ? tookMs > 0.75 * lease : tookMs < 1_000,
-    `The takeover must take ${waits}`,
-  );
+  assert(tookMs < 1_000, 'The takeover must not wait for the lease');
   assert(x > token, 'The token must increase');
 
   // A process of the release replaces the killed one, and gets no lock that the survivor holds.
   const next = await start('old');
   await settled([...all, next]);
   assert.equal(await next.ask('isFree', 'x'), false);
-  assert.equal(await next.ask('isFree', 'own'), losesLocks === true);
-  assert.deepEqual((await waiter.ask('state')).tokens, losesLocks ? { x } : { own, x });
+  assert.equal(await next.ask('isFree', 'own'), false);
+  assert.deepEqual((await waiter.ask('state')).tokens, { own, x });
 }

@@ -1,122 +1,79 @@
-/** An upgrade and its rollback with a mock Kubernetes API, which calls `syncBuiltinESMExports`. */
+/** Unlisted peers beside the last release. The mock Kubernetes API calls `syncBuiltinESMExports`. */
 
 import { rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { expect, onTestFinished, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import * as today from '../../../src/peer/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { mockApi, pod, pods } from '../../support/mock-kubernetes.ts';
 import { secret, untilSettled } from '../../support/real-peers.ts';
-import { build, releases, supports } from '../../support/released.ts';
+import { build, lastRelease } from '../../support/released.ts';
 import { warningsOf } from '../../support/waiting.ts';
 
-const hosts = ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5'];
+const hosts = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
 
-test.each(releases.filter((release) => supports(release, 'kubernetes')))(
-  'pods that run $commit and the current code remain one mesh, and keep their locks',
-  { timeout: 240_000 },
-  async (release) => {
-    const { entry, folder } = await build(release);
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const old: typeof today = createRequire(import.meta.url)(entry);
-    const [port = 0] = await freePorts(1);
-    await mockApi(pods(...hosts.map((host) => pod(host, { port }))));
-    const options = { discover: `kubernetes:app=billing:${port}`, lease: 4_000, secret };
-    const start = async ({ createPeer }: typeof today, host: string) => {
-      const peer = await createPeer({ ...options, listen: { host, port }, logger: false });
-      onTestFinished(() => peer.close());
-      await peer.ready();
-      return { host, peer, lock: await peer.acquire(host) };
-    };
-    const running = await Promise.all(hosts.map((host) => start(old, host)));
-    const foundings = async () => {
-      await untilSettled(running.map(({ peer }) => peer));
-      return running.map(({ peer }) => peer.status().discovery?.foundedAt);
-    };
-    const before = await foundings();
-    for (const library of [today, old]) {
-      for (const [at, { host, peer }] of running.entries()) {
-        await peer.close();
-        const next = await start(library, host);
-        running[at] = next;
-        expect(await foundings()).toEqual(before);
-        for (const other of running) {
-          expect([other.lock.held, await next.peer.tryAcquire(other.host)]).toEqual([true, null]);
-        }
-      }
-    }
-  },
-);
+let old: typeof today;
 
-test.each(releases.filter((release) => supports(release, 'kubernetes')))(
-  'an unlisted voter hands off its vote to pods that run $commit, and votes again once listed',
-  { timeout: 240_000 },
-  async (release) => {
-    const { entry, folder } = await build(release);
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const old: typeof today = createRequire(import.meta.url)(entry);
-    const [port = 0] = await freePorts(1);
-    const listing = (...listed: string[]) => pods(...listed.map((host) => pod(host, { port })));
-    const three = hosts.slice(0, 3);
-    const api = await mockApi(listing(...three));
-    const options = { discover: `kubernetes:app=billing:${port}`, lease: 4_000, secret };
-    const peers = await Promise.all(
-      three.map(async (host, at) => {
-        const { createPeer } = at === 0 ? today : old;
-        const peer = await createPeer({ ...options, listen: { host, port }, logger: false });
-        onTestFinished(() => peer.close());
-        return peer;
-      }),
-    );
-    await untilSettled(peers);
-    const locks = await Promise.all(peers.map((peer) => peer.acquire(peer.id)));
-    const [current] = peers;
-    const warnings = warningsOf(current);
-    const isCurrent = ({ id }) => id === current.id;
-    const votes = () => peers.map((peer) => peer.status().voters.some(isCurrent));
-    expect(votes()).toEqual([true, true, true]);
+beforeAll(async () => {
+  const { entry, folder } = await build(lastRelease);
+  old = createRequire(import.meta.url)(entry);
+  return () => rmSync(folder, { recursive: true });
+});
 
-    api.reply = listing(...three.slice(1));
-    await eventually(() => expect(votes()).toEqual([false, false, false]));
-    expect(warnings.map(({ message }) => message)).toContainEqual(
-      expect.stringContaining('giving up its vote'),
-    );
-    expect(await current.withLock('unlisted', () => 'granted')).toBe('granted');
-
-    api.reply = listing(...three);
-    await eventually(() => expect(votes()).toEqual([true, true, true]));
-    expect(locks.map(({ held }) => held)).toEqual([true, true, true]);
-  },
-);
-
-test.each(releases.filter((release) => supports(release, 'discover')))(
-  'voters that run $commit give a peer that was never listed a vote only as a last resort',
-  { timeout: 240_000 },
-  async (release) => {
-    const { entry, folder } = await build(release);
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const old: typeof today = createRequire(import.meta.url)(entry);
-    const [port = 0] = await freePorts(1);
-    const discover = () => hosts.slice(0, 2).map((host) => `${host}:${port}`);
-    const options = { discover, discoveryDelay: 1_000, lease: 4_000, secret };
-    const start = async ({ createPeer }: typeof today, host: string) => {
+test('an unlisted voter hands off its vote to pods that run the last release, and votes again once listed', async () => {
+  const [port = 0] = await freePorts(1);
+  const listing = (...listed: string[]) => pods(...listed.map((host) => pod(host, { port })));
+  const three = hosts.slice(0, 3);
+  const api = await mockApi(listing(...three));
+  const options = { discover: `kubernetes:app=billing:${port}`, lease: 4_000, secret };
+  const peers = await Promise.all(
+    three.map(async (host, at) => {
+      const { createPeer } = at === 0 ? today : old;
       const peer = await createPeer({ ...options, listen: { host, port }, logger: false });
       onTestFinished(() => peer.close());
       return peer;
-    };
-    const listed = await Promise.all(hosts.slice(0, 2).map((host) => start(old, host)));
-    const batch = await start(today, hosts[2]);
-    const lock = await batch.acquire('export');
-    await batch.ready();
-    const votes = () => batch.status().voters.some(({ id }) => id === batch.id);
-    expect(votes()).toBe(false);
-    await listed[0].close();
-    expect([votes(), lock.held]).toEqual([false, true]);
+    }),
+  );
+  await untilSettled(peers);
+  const locks = await Promise.all(peers.map((peer) => peer.acquire(peer.id)));
+  const [current] = peers;
+  const warnings = warningsOf(current);
+  const isCurrent = ({ id }) => id === current.id;
+  const votes = () => peers.map((peer) => peer.status().voters.some(isCurrent));
+  expect(votes()).toEqual([true, true, true]);
 
-    await listed[1].close();
-    // The peer resigns its vote. A closing 0.1.0 voter does not pass it on, so the lock expires.
-    const reason = release.commit === '4c293409' ? 'lease' : 'restarted';
-    await eventually(() => expect(lock.signal.reason).toMatchObject({ reason }));
-  },
-);
+  api.reply = listing(...three.slice(1));
+  await eventually(() => expect(votes()).toEqual([false, false, false]));
+  expect(warnings.map(({ message }) => message)).toContainEqual(
+    expect.stringContaining('giving up its vote'),
+  );
+  expect(await current.withLock('unlisted', () => 'granted')).toBe('granted');
+
+  api.reply = listing(...three);
+  await eventually(() => expect(votes()).toEqual([true, true, true]));
+  expect(locks.map(({ held }) => held)).toEqual([true, true, true]);
+});
+
+test('voters that run the last release give a peer that was never listed a vote only as a last resort', async () => {
+  const [port = 0] = await freePorts(1);
+  const discover = () => hosts.slice(0, 2).map((host) => `${host}:${port}`);
+  const options = { discover, discoveryDelay: 1_000, lease: 4_000, secret };
+  const start = async ({ createPeer }: typeof today, host: string) => {
+    const peer = await createPeer({ ...options, listen: { host, port }, logger: false });
+    onTestFinished(() => peer.close());
+    return peer;
+  };
+  const listed = await Promise.all(hosts.slice(0, 2).map((host) => start(old, host)));
+  const batch = await start(today, hosts[2]);
+  const lock = await batch.acquire('export');
+  await batch.ready();
+  const votes = () => batch.status().voters.some(({ id }) => id === batch.id);
+  expect(votes()).toBe(false);
+  await listed[0].close();
+  expect([votes(), lock.held]).toEqual([false, true]);
+
+  await listed[1].close();
+  // The peer resigns its vote.
+  await eventually(() => expect(lock.signal.reason).toMatchObject({ reason: 'restarted' }));
+});

@@ -1,7 +1,9 @@
 /**
- * `npm run test:last-release`: runs the last release's tests for locks, jobs and elections against
- * the current source, and lists those that fail. These tests import internal modules, so a failure
- * can be a regression, an accepted change or just a refactoring. Review each one before a release.
+ * `npm run test:last-release` runs tests of the last release against the current code.
+ *
+ * The programs in its README, manual and shipped examples must compile and run. Its tests for locks,
+ * jobs and elections import internal modules, so a failure there can be a regression, an accepted
+ * change or just a refactoring. Review each one before a release.
  */
 
 import assert from 'node:assert/strict';
@@ -9,15 +11,29 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
-import { releases, unpack } from '../../support/released.ts';
+import { compilerFile, lastRelease, run, unpack } from '../../support/released.ts';
 import { readFlags, runCases } from '../../support/run-cases.ts';
-import { sourcesIn } from './public-tests.ts';
-import { compile, confirm, runTests, useCurrentBuild, write } from './released-runner.ts';
+import {
+  compile,
+  confirm,
+  runTests,
+  sourcesIn,
+  useCurrentBuild,
+  write,
+} from './released-runner.ts';
 
-const directories = ['test/peer/elections', 'test/peer/jobs', 'test/peer/locks'];
-
-const release = releases.at(-1);
-assert(release);
+/** The release's tests that compile and run its code blocks and its examples. */
+const programTests = [
+  'test/system/examples/examples.long.test.ts',
+  'test/system/examples/postgres-discovery.long.test.ts',
+  'test/tidy/client-worker.long.test.ts',
+  'test/tidy/customer-jobs.long.test.ts',
+  'test/tidy/deploy.long.test.ts',
+  'test/tidy/snippets.long.test.ts',
+  'test/tidy/streams.long.test.ts',
+  'test/tools/metrics/opentelemetry.test.ts',
+];
+const reviewed = ['test/peer/elections', 'test/peer/jobs', 'test/peer/locks'];
 
 const flags = readFlags('[--file TEXT]\n--file selects tests by their paths.', {
   file: { type: 'string', default: '' },
@@ -49,25 +65,50 @@ function replaceSource(folder: string, commit: string): void {
   }
 }
 
+/** @returns a directory with the last release's docs, examples and tests, and the current code */
+async function prepare(): Promise<string> {
+  const folder = await unpack(lastRelease);
+  replaceSource(folder, lastRelease.commit);
+  useCurrentBuild(folder);
+  compile(folder, [...sourcesIn(folder, 'test'), ...sourcesIn(folder, 'examples')]);
+  return folder;
+}
+
+async function requirePassing(folder: string, tests: readonly string[]): Promise<void> {
+  const files = tests.filter((path) => path.includes(String(flags.file)));
+  assert(files.length > 0, `No test of this case has "${flags.file}" in its path`);
+  const results = await confirm(folder, await runTests(folder, files));
+  const failed = results.filter(({ errors }) => errors.length > 0);
+  for (const { file, name, errors } of failed) {
+    console.log(`\n${file}: ${name}\n${errors.join('\n').trim()}`);
+  }
+  console.log(`\n${failed.length} of ${results.length} tests in ${files.length} files differ`);
+  assert(failed.length === 0, 'Review the differences above');
+}
+
+/** Omits examples/libraries, which needs packages that the project does not install. */
+async function requireExampleTypes(folder: string): Promise<void> {
+  const include = ['examples/*.ts', 'examples/monitoring'];
+  write(folder, 'examples.json', JSON.stringify({ extends: './tsconfig.json', include }));
+  await run(process.execPath, [compilerFile, '--noEmit', '-p', 'examples.json'], folder);
+}
+
 await runCases(
   {
-    [`${release.commit}: its tests for locks, jobs and elections pass`]: async () => {
-      const folder = await unpack(release);
-      replaceSource(folder, release.commit);
-      useCurrentBuild(folder);
-      // Some tests build an earlier release from the history.
+    'its programs compile and run': async () => {
+      const folder = await prepare();
+      await requireExampleTypes(folder);
+      await requirePassing(folder, programTests);
+    },
+    'its tests for locks, jobs and elections pass': async () => {
+      const folder = await prepare();
+      // Some tests build a release from the history.
       write(folder, '.git', `gitdir: ${git('rev-parse', '--absolute-git-dir')}`);
-      compile(folder, sourcesIn(folder, 'test'));
-      const files = directories
-        .flatMap((directory) => sourcesIn(folder, directory))
-        .filter((path) => path.endsWith('.test.ts') && path.includes(String(flags.file)));
-      assert(files.length > 0, `No test of this release has "${flags.file}" in its path`);
-      const results = await confirm(folder, await runTests(folder, files), []);
-      const failed = results.filter(({ errors }) => errors.length > 0);
-      for (const { file, name, errors } of failed)
-        console.log(`\n${file}: ${name}\n${errors.join('\n').trim()}`);
-      console.log(`\n${failed.length} of ${results.length} tests in ${files.length} files differ`);
-      assert(failed.length === 0, 'Review the differences above');
+      const sources = reviewed.flatMap((directory) => sourcesIn(folder, directory));
+      await requirePassing(
+        folder,
+        sources.filter((path) => path.endsWith('.test.ts')),
+      );
     },
   },
   flags,

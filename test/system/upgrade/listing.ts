@@ -1,4 +1,4 @@
-/** The note fields of rule 13.22, beside released peers that neither send nor read them. */
+/** Peers of both versions agree on which of them are listed (rule 13.22). */
 
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';

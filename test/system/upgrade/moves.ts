@@ -17,17 +17,17 @@ export async function requireMoves({ entry }: BuiltRelease): Promise<void> {
       return oldVoters.includes(id) ? { lockmesh: pathToFileURL(entry).href } : {};
     };
     const plan = { options: { lease: 5_000 }, hasStateFiles: true, isDirect: true, start };
-    console.log(await Mesh.run(plan, (mesh) => move(mesh, { isProposerOld: oldVoters === 'ab' })));
+    console.log(await Mesh.run(plan, move));
   }
 }
 
-async function move(mesh: Mesh, { isProposerOld }: { isProposerOld: boolean }): Promise<void> {
+async function move(mesh: Mesh): Promise<void> {
   await mesh.tellAll('work', callers);
   const [a, b] = [mesh.accessTo('a').url, mesh.accessTo('b').url];
   const options = { voters: { a, b, c: await mesh.add('c') } };
-  const restart = async (id: string, start: Start = {}): Promise<void> => {
+  const restart = async (id: string): Promise<void> => {
     await mesh.close(id);
-    await mesh.start(id, { options, ...start });
+    await mesh.start(id, { options });
     await mesh.tell(id, 'work', callers);
     await mesh.converge();
     await sleep(workMs);
@@ -40,10 +40,9 @@ async function move(mesh: Mesh, { isProposerOld }: { isProposerOld: boolean }): 
   };
 
   await restart('c');
-  if (!isProposerOld) await untilEpochs(1);
+  await untilEpochs(1);
   await restart('b');
-  // Up to 0.7.1, a mesh without members keeps the old address until its proposer is upgraded.
-  await restart('a', { lockmesh: new URL('../../../src/peer/index.js', import.meta.url).href });
+  await restart('a');
   await untilEpochs(1);
   await mesh.finishWork();
   // While a and b list different addresses for c, they accept each other only after a dial.

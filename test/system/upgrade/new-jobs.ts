@@ -1,5 +1,5 @@
 /**
- * Peers of a release and of this version schedule the same new jobs at the same moment, as when a
+ * Peers of the last release and of this version schedule the same new jobs at the same moment, as when a
  * notification announces new customers. Both record each job's expected first run (rule 15.34).
  */
 

@@ -3,7 +3,13 @@
 import { writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import type { Reporter, TestModule } from 'vitest/node';
-import type { Result } from './verdict.ts';
+
+export interface Result {
+  readonly file: string;
+  /** Empty for an error outside of any test. */
+  readonly name: string;
+  readonly errors: readonly string[];
+}
 
 type Failures = readonly { message: string; diff?: unknown }[];
 

@@ -89,8 +89,5 @@ async function poll(signal: AbortSignal, lock: Lock): Promise<void> {
 }
 
 async function payUntilClosing(): Promise<void> {
-  while (!isClosing) {
-    // Releases before 0.5.0 have no `withLock`.
-    await (peer.withLock?.('invoice', write) ?? peer.locks.request('invoice', write));
-  }
+  while (!isClosing) await peer.withLock('invoice', write);
 }

@@ -3,10 +3,9 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { build, releases } from '../../../support/released.ts';
+import { build, lastRelease } from '../../../support/released.ts';
 import { Recipes } from '../../recipes/recipes.ts';
 import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
@@ -66,7 +65,7 @@ export const deployments: readonly Case[] = [
   ]),
   caseOf('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]),
   caseOf('voter pods and a removed label, with the API', [
-    releasedManifest,
+    narrowSelector,
     skippedStep,
     addVoterPods,
     updatesWithVoterPods,
@@ -376,19 +375,24 @@ async function outage({ apiServer, logbook, plane }: Cluster): Promise<void> {
   await logbook.runStep(name, 'nothing', step, msMax.noCost);
 }
 
-/** Starts two pods with the manifest and the peer of 0.4.0, whose selector omits voter pods. */
-async function releasedManifest(cluster: Cluster): Promise<void> {
+/** Starts two pods of the last release, with selectors that omit voter pods. */
+async function narrowSelector(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, recipes } = cluster;
-  const release = releases.find(({ commit }) => commit === '29054ce6') ?? assert.fail();
-  const { entry, folder } = await build(release);
+  const { entry } = await build(lastRelease);
   recipes.write('released.mjs', recipes.read('server.mjs').replace("'lockmesh'", `'${entry}'`));
-  kubelet.programs.set('billing:0.4.0', 'released.mjs');
-  const manifest = readFileSync(join(folder, 'examples/deploy/kubernetes.yaml'), 'utf8');
-  const forTwo = (text: string) => text.replace('replicas: 3', 'replicas: 2');
-  recipes.write('released.yaml', forTwo(manifest).replace('billing:1', 'billing:0.4.0'));
-  recipes.write('kubernetes.yaml', forTwo(recipes.read('kubernetes.yaml')));
+  kubelet.programs.set('billing:released', 'released.mjs');
+  const manifest = recipes.read('kubernetes.yaml').replace('replicas: 3', 'replicas: 2');
+  const narrow = manifest
+    .replace('app in (billing,billing-voter)', 'app=billing')
+    .replaceAll(
+      /^( +)(matchExpressions:)\n.*billing-voter.*\n/gm,
+      '$1matchLabels: { app: billing }\n$1$2\n',
+    )
+    .replace('billing:1', 'billing:released');
+  recipes.write('released.yaml', narrow.replaceAll(/^ +matchExpressions:\n(?!.*key:)/gm, ''));
+  recipes.write('kubernetes.yaml', manifest);
   const start = () => rollOut(cluster, 2, apply(cluster, 'released.yaml'));
-  await logbook.runStep('a cold start of 2 pods of 0.4.0', 'nothing', start);
+  await logbook.runStep('a cold start of 2 pods of the last release', 'nothing', start);
 }
 
 /** The new selector lists the old pods, which refuse the new ones. That blocks a bootstrap. */

@@ -1,15 +1,12 @@
-/**
- * Peers of release 0.1.0, which has no pages, share a job's record with current peers (rule 15.3).
- */
+/** Peers of the last release share a job's record and its pages with current peers (rule 15.3). */
 
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import { run } from '../../support/released.ts';
+import { lastRelease, unpack } from '../../support/released.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
 import { due, JobWorld } from './job-world.ts';
 import { dayMs } from './recorded-job.ts';
@@ -18,12 +15,9 @@ const ids = [...'abc'];
 let openOld: typeof openPeer;
 
 beforeAll(async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-without-pages-'));
-  const archive = join(folder, 'released.tar');
-  await run('git', ['archive', '--output', archive, '4c293409'], projectRoot());
-  await run('tar', ['-xf', archive], folder);
+  const folder = await unpack(lastRelease);
   symlinkSync(join(projectRoot(), 'node_modules'), join(folder, 'node_modules'));
-  openOld = (await import(join(folder, 'test/harness/world.ts'))).openPeer;
+  openOld = (await import(join(folder, 'test/support/world.ts'))).openPeer;
   return () => rmSync(folder, { recursive: true });
 });
 
@@ -61,23 +55,7 @@ test.each([1, 2])('nothing runs twice in an upgrade and a rollback, seed %i', as
   for (const time of ran) expect(await job.fire(peers, time)).toBe(0);
 });
 
-test('times that a 0.1.0 peer drops below its horizon are skipped for a day', async () => {
-  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
-  const [old, others] = [peers.slice(0, 1), peers.slice(1)];
-  const days = Array.from({ length: 96 }, (_, at) => due - (at + 1) * dayMs);
-  for (const day of days) expect(await job.fire(others, day)).toBe(1);
-  for (let at = 20; at > 0; at--) expect(await job.fire(old, due - 50 * at ** 3)).toBe(1);
-  for (const day of days) expect(await job.fire(others, day)).toBe(0);
-  expect(job.warningsOf('job-skipped')[0]).toContain('an older lockmesh');
-  for (const runs of [0, 1]) {
-    world.stall(0.6 * dayMs);
-    await world.advance(30_000);
-    expect(await job.fire(others, job.wall)).toBe(1);
-    expect(await job.fire(others, due - 1_000 * dayMs)).toBe(runs);
-  }
-});
-
-test('a backfill runs on new peers while a 0.1.0 peer runs the regular schedule', async () => {
+test('a backfill runs on new peers while an old peer runs the regular schedule', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   for (let at = 1; at <= 100; at++) {
     await world.advance(1_000);
@@ -88,16 +66,7 @@ test('a backfill runs on new peers while a 0.1.0 peer runs the regular schedule'
   }
 });
 
-test('the horizon of a 0.1.0 peer whose clock was a year ahead blocks no occurrence', async () => {
-  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
-  world.wallAtZero += 365 * dayMs;
-  await world.advance(30_000);
-  for (let at = 70; at > 0; at--) await job.fire(peers, job.wall - 50 * at ** 3);
-  world.wallAtZero = due;
-  expect(await job.fire(peers.slice(1), due)).toBe(1);
-});
-
-test('a string occurrence runs once, whether a 0.1.0 peer or a new peer calls first', async () => {
+test('a string occurrence runs once, whether an old peer or a new peer calls first', async () => {
   const { job, peers } = await meshOf(openOld, openPeer, openPeer);
   for (const text of ['x', 'x@y']) {
     expect(await job.fire(peers, `${text} 1`)).toBe(1);
