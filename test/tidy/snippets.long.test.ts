@@ -74,13 +74,13 @@ function runNode(file: string, code: string, args = [file], variables = {}) {
 const kinds = Object.entries({
   // test/system/recipes runs these with the real packages, and with work that can fail.
   recipes: /'(fastify|prom-client)'|FROM billed|const run =|runOnce/,
-  // deploy.long.test.ts crashes a process that has this handler.
+  // recipes/deploy.long.test.ts crashes a process that has this handler.
   crash: /uncaughtException/,
-  // client-worker.long.test.ts runs this with a client that can fail.
+  // recipes/client-worker.long.test.ts runs this with a client that can fail.
   client: /createClient/,
-  // customer-jobs.long.test.ts runs this through a rolling update and a crash.
+  // recipes/customer-jobs.long.test.ts runs this through a rolling update and a crash.
   customers: /listCustomers/,
-  // streams.long.test.ts serves these to slow and disconnecting clients.
+  // recipes/streams.long.test.ts serves these to slow and disconnecting clients.
   stream: /function chat\(/,
   unit: /'vitest'/,
   program: /\b(createPeer|runSim)\(/,

@@ -4,10 +4,10 @@ import type { ChildProcess } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { textOf } from '../support/sources.ts';
-import { until } from '../support/until.ts';
-import { Recipes, terminate } from '../system/recipes/recipes.ts';
-import { snippetsOf } from './snippets.ts';
+import { textOf } from '../../support/sources.ts';
+import { until } from '../../support/until.ts';
+import { snippetsOf } from '../../tidy/snippets.ts';
+import { Recipes, terminate } from './recipes.ts';
 
 const snippets = snippetsOf('docs/jobs.md', textOf('docs/jobs.md'));
 const recipe = snippets.find(({ code }) => code.includes('listCustomers'))?.code ?? '';

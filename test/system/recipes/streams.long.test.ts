@@ -6,10 +6,10 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import ts from 'typescript';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { createPeer } from '../../src/peer/create-peer.ts';
-import { textOf } from '../support/sources.ts';
-import { until } from '../support/until.ts';
-import { snippetsOf } from './snippets.ts';
+import { createPeer } from '../../../src/peer/create-peer.ts';
+import { textOf } from '../../support/sources.ts';
+import { until } from '../../support/until.ts';
+import { snippetsOf } from '../../tidy/snippets.ts';
 
 const snippets = snippetsOf('docs/locks.md', textOf('docs/locks.md'));
 const chunk = new Uint8Array(1 << 20);

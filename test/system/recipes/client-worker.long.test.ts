@@ -6,11 +6,11 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
-import { createPeer } from '../../src/peer/create-peer.ts';
-import { textOf } from '../support/sources.ts';
-import { until } from '../support/until.ts';
-import { Recipes } from '../system/recipes/recipes.ts';
-import { snippetsOf } from './snippets.ts';
+import { createPeer } from '../../../src/peer/create-peer.ts';
+import { textOf } from '../../support/sources.ts';
+import { until } from '../../support/until.ts';
+import { snippetsOf } from '../../tidy/snippets.ts';
+import { Recipes } from './recipes.ts';
 
 const snippets = snippetsOf('docs/jobs.md', textOf('docs/jobs.md'));
 const recipe = snippets.find(({ code }) => code.includes('createClient'))?.code;

@@ -1,18 +1,18 @@
 /**
  * The example server runs as documented, and the deployment pages quote examples/deploy
  * exactly.
- * test/system/recipes runs those files with the real tools.
+ * `npm run test:recipes` runs those files with the real tools.
  */
 
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { createPeer } from '../../src/peer/create-peer.ts';
-import { freePorts } from '../support/free-ports.ts';
-import { filesIn, textOf } from '../support/sources.ts';
-import { until } from '../support/until.ts';
-import { edit } from '../system/recipes/frameworks.ts';
-import { answers, pay, Recipes, secret, terminate } from '../system/recipes/recipes.ts';
-import { snippetsOf } from './snippets.ts';
+import { createPeer } from '../../../src/peer/create-peer.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { filesIn, textOf } from '../../support/sources.ts';
+import { until } from '../../support/until.ts';
+import { snippetsOf } from '../../tidy/snippets.ts';
+import { edit } from './frameworks.ts';
+import { answers, pay, Recipes, secret, terminate } from './recipes.ts';
 
 const pages = ['deploy', 'single-host', 'kubernetes', 'dns', 'install'];
 const deploy = pages.flatMap((page) => snippetsOf(`docs/${page}.md`, textOf(`docs/${page}.md`)));
