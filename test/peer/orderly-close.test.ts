@@ -18,9 +18,9 @@ async function closeAll(world: World, peers: readonly MeshPeer[]): Promise<void>
 }
 
 const started: Readonly<Record<string, (peer: MeshPeer) => unknown>> = {
-  'election.run()': (peer) => peer.elect('chief').run(untilAborted),
+  'election.run()': (peer) => peer.elect('chief').run(({ signal }) => untilAborted(signal)),
   "singleton(…, { per: 'always' })": (peer) => {
-    return peer.singleton('poller', untilAborted, { per: 'always' });
+    return peer.singleton('poller', ({ signal }) => untilAborted(signal), { per: 'always' });
   },
   'locks.request()': (peer) => peer.locks.request('x', () => new Promise(() => {})),
   'semaphore().request()': (peer) => {
@@ -75,7 +75,7 @@ test('callers that await their calls get ERR_PEER_CLOSED', async () => {
 test('on close, run() resolves with undefined once its work has settled', async () => {
   const { world, elections, peers } = await three();
   let isDone = false;
-  const leads = elections[0].run(async (signal) => {
+  const leads = elections[0].run(async ({ signal }) => {
     await untilAborted(signal);
     isDone = true;
     return 'what nobody hears of';
@@ -91,7 +91,7 @@ test('on close, run() resolves with undefined once its work has settled', async 
 test('run() causes an unhandled rejection if an internal error closed the peer', async () => {
   const { world, peer } = await onePeer();
   const unhandled = await unhandledDuring(async () => {
-    void peer.elect('chief').run(untilAborted);
+    void peer.elect('chief').run(({ signal }) => untilAborted(signal));
     await world.settle();
     vi.spyOn(Node.prototype, 'step').mockImplementation(() => {
       throw new Error('a fault');
@@ -106,7 +106,7 @@ test('election.close() rejects run(), but causes no unhandled rejection', async 
   const { world, elections } = await three();
   const [a, b] = elections;
   const unhandled = await unhandledDuring(async () => {
-    void a.run(untilAborted);
+    void a.run(({ signal }) => untilAborted(signal));
     const ends = lead(b);
     await world.settle();
     const closed = [a.close(), b.close()];

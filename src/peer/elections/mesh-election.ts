@@ -142,12 +142,12 @@ export class MeshElection extends CheckedEmitter implements Election {
     signal: AbortSignal | undefined,
   ): Promise<Awaited<T>> {
     const stopListening = listen(signal, (reason) => campaign.stop(reason));
-    const announced: LeaderCallback<T> = (term, lock) => {
+    const announced: LeaderCallback<T> = (term) => {
       // A single-peer mesh grants the lock in the same turn as `elect`, with changes still queued.
       this.#emitChanges();
       term.throwIfLost();
       term.signal.throwIfAborted();
-      return work(term, lock);
+      return work(term);
     };
     try {
       for (let briefCount = 0; ; ) {

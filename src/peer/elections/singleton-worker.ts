@@ -70,11 +70,12 @@ export class SingletonWorker implements RunningSingleton {
   async #run({ record, work }: Worker): Promise<void> {
     const { options, runtime, warner } = this.#context;
     let startedAt = 0;
-    const timed: LeaderCallback<unknown> = (term, lock) => {
+    const timed: LeaderCallback<unknown> = (term) => {
+      const { signal, token } = term;
       startedAt = runtime.monotonic();
-      this.#lastRun = { token: lock.token, startedAt: Math.floor(runtime.wall()), tookMs: null };
-      const trace = { peer: options.id, name: this.name, kind: 'worker', signal: term } as const;
-      return traceRun(trace, () => work(term, lock));
+      this.#lastRun = { token, startedAt: Math.floor(runtime.wall()), tookMs: null };
+      const trace = { peer: options.id, name: this.name, kind: 'worker', signal } as const;
+      return traceRun(trace, () => work(term));
     };
     let attempts = 0;
     try {

@@ -48,7 +48,7 @@ test.each(kinds)('the methods of %s work when destructured', async (kind) => {
   const { release } = await world.run(semaphore('pool', 2).acquire());
   await release();
   expect(await world.run(request('x', () => status().held))).toBe(1);
-  const singleton = peer.singleton('job', untilAborted, { per: 'always' });
+  const singleton = peer.singleton('job', ({ signal }) => untilAborted(signal), { per: 'always' });
   for (const end of [peer.elect('leader').resign, peer.elect('leader').close, singleton.stop]) {
     await world.run(end());
   }

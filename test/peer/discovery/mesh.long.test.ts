@@ -341,7 +341,7 @@ describe('after the only voter has crashed', () => {
     const first = await world.run(b.acquire('x'));
     const next = b.acquire('x');
     const election = b.elect('leader');
-    void election.run((signal) => once(signal, 'abort'));
+    void election.run(({ signal }) => once(signal, 'abort'));
     service.crash('a');
     await service.start('a');
     const second = await world.run(next, foundingMs);

@@ -94,7 +94,7 @@ test('a leader stays in office, and an observer sees no change until the next le
   (await join('o')).elect('job').on('change', (leader) => seen.push(leader?.peer));
   const [first, second] = [m.elect('job'), n.elect('job')];
   for (const election of [first, second]) {
-    const led = election.run((signal) => new Promise((end) => (signal.onabort = end)));
+    const led = election.run(({ signal }) => new Promise((end) => (signal.onabort = end)));
     led.catch(() => {});
     await world.settle();
   }

@@ -1,7 +1,8 @@
 /** When messages are sent before the end of their event loop turn. */
 
 import { describe, expect, test } from 'vitest';
-import type { Lock } from '../../../src/peer/api/lock.ts';
+import type { LeaderTerm } from '../../../src/peer/api/election.ts';
+import { untilAborted } from '../../support/waiting.ts';
 import { framesFrom, openPeer, voterOptions, World } from '../../support/world.ts';
 
 const ids = ['a', 'b', 'c'];
@@ -50,20 +51,14 @@ describe('a peer with one call at a time', () => {
   test("aborts a leader's signal before its release is sent", async () => {
     const { world, a, sent } = await quietMesh();
     const order: string[] = [];
-    let resign = () => {};
-    const work = (signal: AbortSignal, lock: Lock) => {
-      signal.addEventListener('abort', () => {
-        order.push(...sent(), 'abort');
-        void lock.release().then(() => order.push(...sent(), 'released'));
-      });
-      resign = lock.release;
-      return new Promise(() => {});
+    const work = async ({ signal }: LeaderTerm) => {
+      await untilAborted(signal);
+      order.push(...sent(), 'abort');
     };
-    a.singleton('job', work, { per: 'always' });
+    const worker = a.singleton('job', work, { per: 'always' });
     await world.advance(10);
     sent();
-    resign();
-    await world.settle();
+    await world.run(worker.stop().then(() => order.push(...sent(), 'released')));
     expect(order).toEqual(['abort', 'b: release', 'c: release', 'released']);
   });
 });

@@ -40,7 +40,7 @@ test('a worker that works for a while, or throws, is not reported', async () => 
 test('a leader that resigns, or does a brief task now and then, is not reported', async () => {
   const { world, peer, warnings } = await watched();
   const election = peer.elect('chief');
-  void election.run(untilAborted);
+  void election.run(({ signal }) => untilAborted(signal));
   for (let term = 0; term < 5; term++) await world.run(election.resign(), 10);
   for (let term = 0; term < 5; term++)
     await world.run(

@@ -5,7 +5,6 @@
 import { on, once } from 'node:events';
 import { describe, expect, test } from 'vitest';
 import type { Election } from '../../../src/peer/api/election.ts';
-import type { Lock } from '../../../src/peer/api/lock.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
 import { meshOf, meshOfThree, onePeer } from '../../support/world.ts';
 import { lead } from './elections.ts';
@@ -45,13 +44,12 @@ describe('a listener that is added right after elect()', () => {
   });
 
   test('receives changes in order, even if another listener causes one', async () => {
-    const { world, peer } = await onePeer();
-    const first = peer.elect('chief');
-    const locks: Lock[] = [];
-    void first.run((signal, lock) => (locks.push(lock) === 1 ? untilAborted(signal) : undefined));
+    const { world, peer } = await onePeer({ allowSteal: true });
+    let terms = 0;
+    void peer.elect('chief').run(({ signal }) => (++terms === 1 ? untilAborted(signal) : null));
     await world.settle();
-    const election = peer.elect('chief').once('change', () => void locks[0]?.release());
-    const heard = heardOf(election);
+    const steal = (): void => void peer.withLock('chief', () => {}, { steal: true });
+    const heard = heardOf(peer.elect('chief').once('change', steal));
     await world.settle();
     expect(heard).toEqual([peer.id, null, peer.id, null]);
   });
@@ -59,7 +57,7 @@ describe('a listener that is added right after elect()', () => {
   test('may close the election, which prevents the work from starting', async () => {
     const { world, peer } = await onePeer();
     const election = peer.elect('chief').on('change', () => void election.close());
-    const ran = errorOf(election.run(untilAborted));
+    const ran = errorOf(election.run(({ signal }) => untilAborted(signal)));
     expect(await world.run(ran)).toMatchObject({ name: 'AbortError' });
   });
 

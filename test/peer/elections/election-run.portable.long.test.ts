@@ -1,16 +1,16 @@
-/** Elections from the leader's side: its work function, and the lock that the function receives. */
+/** Elections from the leader's side: running its work, resigning and closing. */
 
 import { describe, expect, test } from 'vitest';
 import { urlOf } from '../../support/manual-network.ts';
-import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
+import { errorOf, gate, untilAborted } from '../../support/waiting.ts';
 import { isSettled, onePeer } from '../../support/world.ts';
 import { lead, three } from './elections.ts';
 
 describe('run()', () => {
   test("resolves with the work's result, and gives up leadership", async () => {
     const { world, elections } = await three();
-    const ran = elections[0].run((signal, lock) => [signal.aborted, lock.held, lock.name]);
-    expect(await world.run(ran)).toEqual([false, true, 'chief']);
+    const ran = elections[0].run(({ signal }) => [signal.aborted, elections[0].isLeader]);
+    expect(await world.run(ran)).toEqual([false, true]);
     await world.settle();
     expect(elections.map(({ current }) => current)).toEqual([null, null, null]);
     expect(elections[0].isLeader).toBe(false);
@@ -30,7 +30,7 @@ describe('run()', () => {
     const [a] = elections;
     const { opened, open } = gate();
     const log: string[] = [];
-    const ran = a.run(async (signal, { token }) => {
+    const ran = a.run(async ({ signal, token }) => {
       log.push(`begins, ${signal.aborted}`);
       if (log.length > 1) return token;
       await untilAborted(signal);
@@ -88,7 +88,7 @@ describe('run()', () => {
     let seen: unknown;
     const leads = errorOf(
       b.run(
-        async (signal) => {
+        async ({ signal }) => {
           signal.addEventListener('abort', () => {
             seen = signal.reason;
           });
@@ -153,7 +153,7 @@ describe('resign()', () => {
     const { world, elections } = await three();
     const [a, b] = elections;
     let runs = 0;
-    const ran = a.run(async (signal) => {
+    const ran = a.run(async ({ signal }) => {
       runs += 1;
       if (runs === 2) return 'the second time';
       await a.resign();
@@ -196,120 +196,6 @@ describe('close()', () => {
     const closed = elections.map((election) => election.close());
     await world.run(Promise.all(closed));
     for (const peer of peers) expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
-  });
-});
-
-describe("release() on a leader's lock", () => {
-  test("resigns: the work's signal aborts, and all peers see the next leader", async () => {
-    const { world, elections } = await three();
-    const [a, b, c] = elections;
-    const { opened, open } = gate();
-    const log: unknown[] = [];
-    const ran = a.run(async (signal, lock) => {
-      if (log.length > 0) return 'the second time';
-      log.push(signal.aborted, a.isLeader);
-      await lock.release();
-      log.push(signal.aborted, signal.reason, a.isLeader);
-      await opened;
-      return 'the first time';
-    });
-    void lead(b);
-    await world.settle();
-    const resigned = { name: 'AbortError', message: 'Resigned from "chief"' };
-    expect(log).toEqual([false, true, true, expect.objectContaining(resigned), false]);
-    expect(elections.map(({ current }) => current?.peer)).toEqual(['b', 'b', 'b']);
-    void b.close();
-    await world.settle();
-    // An election never runs its work twice concurrently in one process.
-    expect([await isSettled(world, ran), c.current]).toEqual([false, null]);
-    open();
-    expect(await world.run(ran)).toBe('the second time');
-  });
-
-  test('after resign() hands off leadership before the work has settled', async () => {
-    const { world, elections } = await three();
-    const [a, b] = elections;
-    const { opened, open } = gate();
-    void a.run(async (signal, lock) => {
-      signal.addEventListener('abort', () => void lock.release());
-      await opened;
-    });
-    await world.settle();
-    void lead(b);
-    await world.settle();
-    const resigned = a.resign();
-    await world.settle();
-    expect([a.isLeader, b.isLeader]).toEqual([false, true]);
-    open();
-    await resigned;
-    expect(b.isLeader).toBe(true);
-  });
-
-  test('does not change the abort reason once the work has returned', async () => {
-    const { world, elections } = await three();
-    let seen: AbortSignal | undefined;
-    const ran = elections[0].run((signal, lock) => {
-      seen = signal;
-      return lock;
-    });
-    await (await world.run(ran)).release();
-    expect(seen?.reason.message).toMatch(/^The work function for .* returned$/);
-  });
-
-  test("restarts a per: 'always' singleton after a delay", async () => {
-    const { world, peer } = await onePeer();
-    const warnings = warningsOf(peer);
-    const starts: number[] = [];
-    const running = peer.singleton(
-      'poller',
-      async (_signal, lock) => {
-        starts.push(world.now);
-        await lock.release();
-      },
-      { per: 'always' },
-    );
-    await world.advance(1_000);
-    expect(starts.length).toBeGreaterThan(1);
-    expect((starts[1] ?? 0) - (starts[0] ?? 0)).toBeGreaterThanOrEqual(50);
-    expect(starts.length).toBeLessThan(10);
-    expect(warnings).toEqual([]);
-    await running.stop();
-    expect(peer.status()).toMatchObject({ held: 0, pending: 0 });
-  });
-});
-
-describe("downgrade() on a leader's lock", () => {
-  test('rejects, and the peer remains the leader', async () => {
-    const { world, elections, peers } = await three();
-    const [a] = elections;
-    const { opened, open } = gate();
-    let why: unknown;
-    const ran = a.run(async (signal, lock) => {
-      why = await errorOf(lock.downgrade());
-      await opened;
-      return [signal.aborted, lock.mode, lock.held];
-    });
-    await world.settle();
-    const message = `Cannot downgrade "chief": a leader's lock is always exclusive`;
-    expect(why).toMatchObject({ name: 'InvalidStateError', message });
-    const reading = peers[1]?.acquire({ name: 'chief', mode: 'shared' });
-    expect(await isSettled(world, reading ?? Promise.resolve())).toBe(false);
-    open();
-    expect(await world.run(ran)).toEqual([false, 'exclusive', true]);
-    expect((await reading)?.held).toBe(true);
-  });
-
-  test('does nothing once the leader has resigned', async () => {
-    const { world, elections } = await three();
-    let runs = 0;
-    const ran = elections[0].run(async (_signal, lock) => {
-      runs += 1;
-      if (runs === 2) return 'again';
-      await lock.release();
-      await lock.downgrade();
-      return lock.mode;
-    });
-    expect(await world.run(ran)).toBe('again');
   });
 });
 
@@ -362,7 +248,7 @@ describe('work that keeps running after its lock is stolen', () => {
   test('may await a nested run() with the same name', async () => {
     const { world, peer } = await onePeer({ allowSteal: true });
     let inner: string | undefined;
-    const ran = peer.elect('chief').run(async (signal) => {
+    const ran = peer.elect('chief').run(async ({ signal }) => {
       if (inner === undefined) await untilAborted(signal);
       inner ??= await peer.elect('chief').run(() => 'done');
       return inner;
@@ -371,13 +257,4 @@ describe('work that keeps running after its lock is stolen', () => {
     await world.run(peer.locks.request('chief', { steal: true }, () => {}));
     expect(await world.run(ran)).toBe('done');
   });
-});
-
-test('work that has released its lock does not block the next run() on its peer', async () => {
-  const { world, peer } = await onePeer();
-  void peer.elect('chief').run(async (_, lock) => {
-    await lock.release();
-    await gate().opened;
-  });
-  expect(await world.run(peer.elect('chief').run(() => 'next'))).toBe('next');
 });

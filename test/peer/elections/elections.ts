@@ -11,7 +11,7 @@ export function lead(
   after: Promise<void> = Promise.resolve(),
 ): Promise<unknown> {
   const run = election.run(
-    (signal) =>
+    ({ signal }) =>
       new Promise((_, reject) => {
         signal.addEventListener('abort', () => void after.then(() => reject(signal.reason)));
       }),

@@ -42,26 +42,23 @@ describe('resign() in a change listener', () => {
 });
 
 describe('the only candidate', () => {
-  test.each(['resign', 'release', 'listener'])(
-    'backs off if it keeps resigning (%s)',
-    async (how) => {
-      const { world, peer } = await onePeer();
-      const election = peer.elect('chief');
-      const readyAt = world.now + 60_000;
-      let terms = 0;
-      const isReady = (): boolean => world.now >= readyAt || terms > 100;
-      election.on('change', (leader) => {
-        if (leader !== null) terms += 1;
-        if (how === 'listener' && leader !== null && !isReady()) void election.resign();
-      });
-      const run = election.run((_, lock) => {
-        if (isReady()) return 'worked';
-        return how === 'release' ? lock.release() : election.resign();
-      });
-      expect(await world.run(run, 70_000)).toBe('worked');
-      expect(terms).toBeLessThan(25);
-    },
-  );
+  test.each(['resign', 'listener'])('backs off if it keeps resigning (%s)', async (how) => {
+    const { world, peer } = await onePeer();
+    const election = peer.elect('chief');
+    const readyAt = world.now + 60_000;
+    let terms = 0;
+    const isReady = (): boolean => world.now >= readyAt || terms > 100;
+    election.on('change', (leader) => {
+      if (leader !== null) terms += 1;
+      if (how === 'listener' && leader !== null && !isReady()) void election.resign();
+    });
+    const run = election.run(() => {
+      if (isReady()) return 'worked';
+      return election.resign();
+    });
+    expect(await world.run(run, 70_000)).toBe('worked');
+    expect(terms).toBeLessThan(25);
+  });
 
   test.each([
     ['twice at once', 2, 0],
@@ -69,7 +66,7 @@ describe('the only candidate', () => {
   ])('leads again immediately if it resigns %s', async (_, count, termMs) => {
     const { world, peer } = await onePeer();
     const election = peer.elect('chief');
-    void election.run((signal) => untilAborted(signal));
+    void election.run(({ signal }) => untilAborted(signal));
     for (let term = 0; term < count; term++) {
       await world.advance(termMs);
       await world.run(election.resign());

@@ -1,6 +1,7 @@
 /** Singletons with `per: 'always'`, whose work runs on one instance at a time. */
 
 import { describe, expect, test } from 'vitest';
+import type { LeaderTerm } from '../../../src/peer/api/election.ts';
 import type { RunningSingleton } from '../../../src/peer/api/singleton.ts';
 import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { untilAborted, warningsOf } from '../../support/waiting.ts';
@@ -14,7 +15,7 @@ describe("a singleton with per: 'always'", () => {
     const { world, peers } = await meshOfThree();
     const running: RunningSingleton[] = [];
     for (const peer of peers) {
-      const run = (signal: AbortSignal): unknown => work(signal, peer.id);
+      const run = ({ signal }: LeaderTerm): unknown => work(signal, peer.id);
       running.push(peer.singleton('poller', run, { per: 'always' }));
       await world.settle();
     }
@@ -93,7 +94,7 @@ describe("a singleton with per: 'always'", () => {
     let runs = 0;
     const running = peer.singleton(
       'poller',
-      async (signal) => {
+      async ({ signal }) => {
         runs += 1;
         await running.stop();
         expect(signal.aborted).toBe(true);
@@ -108,10 +109,11 @@ describe("a singleton with per: 'always'", () => {
 describe('workers with the same name on one peer', () => {
   const always = { per: 'always' } as const;
   const starts = {
-    singleton: (peer: MeshPeer) => peer.singleton('queue', untilAborted, always).stop,
+    singleton: (peer: MeshPeer) =>
+      peer.singleton('queue', ({ signal }) => untilAborted(signal), always).stop,
     election(peer: MeshPeer) {
       const election = peer.elect('queue');
-      void election.run(untilAborted).catch(() => {});
+      void election.run(({ signal }) => untilAborted(signal)).catch(() => {});
       return election.close;
     },
   };

@@ -161,7 +161,7 @@ describe('close() within a callback', () => {
   test('lets a pending drain stop waiting for this callback, but not for other work', async () => {
     const { world, a } = await meshOfThree();
     const other = await world.run(a.acquire('other'));
-    void a.elect('x').run((signal) => untilAborted(signal).then(() => a.close()));
+    void a.elect('x').run(({ signal }) => untilAborted(signal).then(() => a.close()));
     await world.settle();
     const closed = a.close({ drain: Infinity });
     await world.advance(5_000);

@@ -124,15 +124,17 @@ test("close() aborts a leader, waits for its work, and ends its peer's campaigns
   const { world, a, b } = await meshOfThree();
   const log: string[] = [];
   const { opened, open } = gate();
-  const work = (name: string) => async (signal: AbortSignal) => {
-    log.push(`${name} begins`);
-    if (!signal.aborted) {
-      await untilAborted(signal);
-    }
-    log.push(`${name} is told`);
-    await opened;
-    log.push(`${name} ends`);
-  };
+  const work =
+    (name: string) =>
+    async ({ signal }: { signal: AbortSignal }) => {
+      log.push(`${name} begins`);
+      if (!signal.aborted) {
+        await untilAborted(signal);
+      }
+      log.push(`${name} is told`);
+      await opened;
+      log.push(`${name} ends`);
+    };
   const leads = a.elect('chief').run(work('a'));
   await world.settle();
   const waits = a.elect('chief').run(work('a again'));

@@ -168,12 +168,12 @@ test('an abort listener of a failed callback can request the same lock', async (
   expect([await world.run(cleanup, 1_000), warnings]).toEqual(['cleaned up', []]);
 });
 
-test("a leader's first argument is still its signal, and can be serialized", async () => {
+test("a leader's only argument is a plain object with its signal and token", async () => {
   const { world, peer } = await onePeer();
-  const running = peer.elect('x').run((term, lock) => {
-    expect(term).toBeInstanceOf(AbortSignal);
-    expect([term.signal === term, term.token]).toEqual([true, lock.token]);
-    return JSON.stringify(term);
-  });
-  expect(await world.run(running)).toMatch(/^{"token":\d+}$/);
+  const election = peer.elect('x');
+  const running = election.run((...received) => ({ received, token: election.current?.token }));
+  const { received, token } = await world.run(running);
+  expect(received).toStrictEqual([
+    { signal: expect.any(AbortSignal), token, throwIfLost: expect.any(Function) },
+  ]);
 });

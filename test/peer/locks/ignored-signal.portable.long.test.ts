@@ -1,7 +1,7 @@
 /** If work keeps running after its signal has aborted, the peer waits for it and warns. */
 
 import { describe, expect, test } from 'vitest';
-import type { LeaderWork } from '../../../src/peer/api/election.ts';
+import type { LeaderCallback } from '../../../src/peer/api/election.ts';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import type { Collector } from '../../../src/peer/runtime/runtime.ts';
 import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
@@ -11,12 +11,12 @@ const forEver = (): Promise<never> => new Promise(() => {});
 
 /** Each function starts the work, and returns a function that stops it. */
 const starts = {
-  election: (peer: Peer, work: LeaderWork<unknown>) => {
+  election: (peer: Peer, work: LeaderCallback<unknown>) => {
     const election = peer.elect('x');
     void election.run(work);
     return () => election.close();
   },
-  singleton: (peer: Peer, work: LeaderWork<unknown>) => {
+  singleton: (peer: Peer, work: LeaderCallback<unknown>) => {
     const singleton = peer.singleton('x', work, { per: 'always' });
     return () => singleton.stop();
   },
@@ -70,7 +70,7 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
   test('that obeys its signal is not reported', async () => {
     const { world, peer } = await onePeer();
     const ignored = ignoredBy(peer);
-    const stop = start(peer, untilAborted);
+    const stop = start(peer, ({ signal }) => untilAborted(signal));
     await world.settle();
     await world.run(stop(), 5_000);
     expect(ignored()).toEqual([]);
@@ -107,7 +107,7 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     const logger = { debug() {}, info() {}, warn: (fields) => logged.push(fields), error() {} };
     const { world, a } = await meshOfThree({ lease: 1_000, logger });
     const warnings = warningsOf(a);
-    start(a, untilAborted);
+    start(a, ({ signal }) => untilAborted(signal));
     await world.settle();
     world.network.cut('a', 'b', 'c');
     await world.advance(1_500);
@@ -119,7 +119,7 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     const { world, peer } = await onePeer();
     const ignored = ignoredBy(peer);
     const { opened, open } = gate();
-    start(peer, (_, lock) => opened.then(() => lock.release()).then(forEver));
+    start(peer, () => opened);
     await world.settle();
     const closed = peer.close({ drain: Infinity });
     await world.advance(600_000);
@@ -129,17 +129,9 @@ describe.each(['election', 'singleton'] as const)('the work of the %s', (kind) =
     expect(world.timers.size).toBe(0);
   });
 
-  test.each([
-    ['holds', 0],
-    ['holds', 2_000],
-    ['has released', 0],
-    ['has released', 2_000],
-  ])('that %s its lock leaves no timer after a close with drain %i', async (has, drain) => {
+  test.each([0, 2_000])('that hangs leaves no timer after a close with drain %i', async (drain) => {
     const { world, peer } = await onePeer();
-    const stop = start(peer, (_, lock) => {
-      if (has === 'has released') void lock.release();
-      return forEver();
-    });
+    const stop = start(peer, forEver);
     await world.settle();
     void stop();
     await world.run(peer.close({ drain }), 4_000);

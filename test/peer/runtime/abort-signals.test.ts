@@ -40,7 +40,7 @@ test('the signals of a lock may have any number of listeners', async () => {
   process.on('warning', onWarning);
   const { peer } = await onePeer();
   const { contended, signal } = await peer.acquire('x');
-  const ofLeader = await peer.elect('leader').run((end) => end);
+  const ofLeader = await peer.elect('leader').run((term) => term.signal);
   for (const each of [contended, signal, ofLeader]) {
     for (let at = 0; at < 30; at++) each.addEventListener('abort', () => {});
   }

@@ -1,6 +1,7 @@
 /** Runs a leader election, and checks the guarantees that applications rely on. */
 
 import type { Election, LeaderCallback, LeaderTerm, Lock, Peer } from '../../../src/peer/index.ts';
+import { leaderLock } from '../../support/leader-lock.ts';
 import { type Call, failSometimes, work, workError } from './calls.ts';
 import type { Run } from './run.ts';
 
@@ -37,10 +38,10 @@ export class Leaders {
   async campaign(call: Call): Promise<void> {
     const election = this.observe(call.peer);
     let resigns = call.kind === 'resign';
-    const lead = this.#watch(call, async ({ signal }, lock) => {
+    const lead = this.#watch(call, async (term) => {
       if (resigns) void call.sleep(call.holdMs / 4).then(() => election.resign());
       resigns = false;
-      await this.#lead(call, signal, lock);
+      await this.#lead(call, term);
       failSometimes(call);
     });
     await election.run(lead, { signal: call.signal }).finally(() => election.close());
@@ -50,8 +51,8 @@ export class Leaders {
   async runAlways(call: Call): Promise<void> {
     let runs = 0;
     await new Promise((resolve) => {
-      const lead = this.#watch(call, async ({ signal }, lock) => {
-        await this.#lead(call, signal, lock);
+      const lead = this.#watch(call, async (term) => {
+        await this.#lead(call, term);
         if (++runs === 2) resolve(singleton.stop());
         throw workError;
       });
@@ -62,11 +63,13 @@ export class Leaders {
 
   #watch(call: Call, lead: LeaderCallback<Promise<void>>): LeaderCallback<Promise<void>> {
     const holder = { node: call.id, name, abortsAfter: 'any outcome' } as const;
-    return this.#run.signals.watch<[LeaderTerm, Lock]>(holder, lead);
+    return this.#run.signals.watch<[LeaderTerm]>(holder, lead);
   }
 
-  async #lead(call: Call, signal: AbortSignal, lock: Lock): Promise<void> {
+  async #lead(call: Call, argument: LeaderTerm): Promise<void> {
     const run = this.#run;
+    const { signal } = argument;
+    const lock = leaderLock(call.peer, name, argument);
     const term = { peer: call.peer, lock, signal };
     const rival = [...this.#terms].find((other) => run.isAlive(other.peer) && leads(other));
     run.check('elections', leads(term), `${call.id} begins its work, but does not lead`);

@@ -1,8 +1,15 @@
 /** The program that each instance runs in a discovery story, and the guarantees that it checks. */
 
 import { setMaxListeners } from 'node:events';
-import { type Lock, LockLostError, LockmeshError, type Peer } from '../../../src/peer/index.ts';
+import {
+  type LeaderTerm,
+  type Lock,
+  LockLostError,
+  LockmeshError,
+  type Peer,
+} from '../../../src/peer/index.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
+import { leaderLock } from '../../support/leader-lock.ts';
 import { promptMs } from './budget.ts';
 import type { DeployedRun } from './deployed-run.ts';
 import { hasLostRecords } from './job-terms.ts';
@@ -219,7 +226,8 @@ export class Service {
     this.leaders.set(peer, () => election.current?.value);
     const close = (): void => void process.sleep(1).then(() => election.close());
     this.#ending.signal.addEventListener('abort', close);
-    const lead = (_: AbortSignal, lock: Lock): Promise<void> => {
+    const lead = (term: LeaderTerm): Promise<void> => {
+      const lock = leaderLock(peer, 'leader', term);
       return this.#work({ lock, process }, 'leader', 3_600_000);
     };
     this.#repeat(process, 'waits', () => election.run(lead, { signal }));

@@ -1,6 +1,7 @@
 /** Stories of callbacks whose locks are granted together, and end before they start (rule 6.10). */
 
-import type { Lock, Peer } from '../../../src/peer/index.ts';
+import type { LeaderTerm, Lock, Peer } from '../../../src/peer/index.ts';
+import { leaderLock } from '../../support/leader-lock.ts';
 import { calm, type Story, three } from './story.ts';
 
 type Work = (lock: Pick<Lock, 'held' | 'name'>) => void;
@@ -14,12 +15,12 @@ const callbackForms: readonly ((peer: Peer, name: string, work: Work) => Promise
   (peer, name, work) => peer.singleton(name, work, { per: 'fire' })('today'),
   async (peer, name, work) => {
     await using election = peer.elect(name);
-    await election.run((_, lock) => work(lock));
+    await election.run((term) => work(leaderLock(peer, name, term)));
   },
   (peer, name, work) => {
     return new Promise((resolve) => {
-      const once = (_: unknown, lock: Lock): void => {
-        work(lock);
+      const once = (term: LeaderTerm): void => {
+        work(leaderLock(peer, name, term));
         resolve(worker.stop());
       };
       const worker = peer.singleton(name, once, { per: 'always' });

@@ -150,7 +150,7 @@ async function keepWork(run: DeployedRun): Promise<void> {
     const other = sim.random.pick(survivors.filter((each) => each !== node));
     await using election = node.peer.elect(`boss ${node.id}`);
     await using observer = other.peer.elect(`boss ${node.id}`);
-    await election.run(async (signal, { token }) => {
+    await election.run(async ({ signal, token }) => {
       await run.pass(12);
       const isSeen = observer.current?.token === token;
       run.check('kept', isSeen && !signal.aborted, `The term of ${node.id} has ended`);

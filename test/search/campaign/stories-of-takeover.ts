@@ -135,7 +135,7 @@ async function keepEachKind(run: DeployedRun): Promise<void> {
 async function keepLeadership(run: DeployedRun): Promise<void> {
   const [voter, survivor] = [run.pick('voter'), run.pick('member')];
   const election = survivor.peer.elect('boss', { value: 'survivor' });
-  await election.run(async (signal, { token }) => {
+  await election.run(async ({ signal, token }) => {
     await run.pass(0.1, 3);
     election.on('change', (leader) => {
       run.check('kept', signal.aborted || !election.isLeader, `The leader sees ${leader?.peer}`);

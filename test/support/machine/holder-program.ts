@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Lockmesh from '../../../src/peer/index.ts';
+import { type Hold, holdOf } from '../hold.ts';
 import { serveOrders } from '../parent.ts';
 import { imitate } from './as-macos.ts';
 
@@ -60,10 +61,10 @@ if (system) imitate(system);
 const { createPeer }: typeof Lockmesh = await import(pathToFileURL(library).href);
 const peer = await createPeer({ ...options, logger: false });
 const file = join(options.discover, new URL(peer.url ?? '').host);
-const locks = new Map<string, Lockmesh.Lock>();
+const locks = new Map<string, Hold>();
 let election: Lockmesh.Election | undefined;
 
-function keep(name: string, lock: Lockmesh.Lock, onHeld: () => void): Promise<never> {
+function keep(name: string, lock: Hold, onHeld: () => void): Promise<never> {
   locks.set(name, lock);
   onHeld();
   return new Promise(() => {});
@@ -100,10 +101,10 @@ const calls: HolderCalls = {
   lead: (name) =>
     new Promise((resolve, reject) => {
       election = peer.elect(name);
-      election.run((_signal, lock) => keep(name, lock, resolve)).catch(reject);
+      election.run((term) => keep(name, holdOf(name, term), resolve)).catch(reject);
     }),
   runJob: (name) => new Promise((resolve) => peer.schedule(name, '* * * * * *', () => resolve())),
-  release: (name) => locks.get(name)?.release(),
+  release: (name) => locks.get(name)?.release?.(),
   async isFree(name) {
     await using lock = await peer.tryAcquire(name);
     return lock !== null;

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AcquireOptions, Lock, LockMode } from '../../../src/peer/api/lock.ts';
 import type { Permit } from '../../../src/peer/api/semaphore.ts';
 import type { HistoryName } from '../../../src/sim/history/index.ts';
+import type { Hold } from '../../support/hold.ts';
 import { type Context, Holder } from './holder.ts';
 import { now } from './messages.ts';
 
@@ -68,7 +69,7 @@ export class Call {
   }
 
   /** Works under a lock for a moment. */
-  async work(lock: Lock | Permit, held: readonly HistoryName[]): Promise<Holder> {
+  async work(lock: Hold, held: readonly HistoryName[]): Promise<Holder> {
     const holder = new Holder(this.#context, lock, held);
     await Promise.all([holder.write(), sleep(this.#context.random.below(3))]);
     this.outcome = holder.record('look') ? 'granted' : 'lost';

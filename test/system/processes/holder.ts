@@ -7,11 +7,10 @@
  */
 
 import assert from 'node:assert/strict';
-import type { Lock } from '../../../src/peer/api/lock.ts';
 import type { Peer } from '../../../src/peer/api/peer.ts';
-import type { Permit } from '../../../src/peer/api/semaphore.ts';
 import type { HistoryName } from '../../../src/sim/history/index.ts';
 import type { Stream } from '../../../src/sim/world/random.ts';
+import type { Hold } from '../../support/hold.ts';
 import { now, type Parent, type Setup } from './messages.ts';
 
 /** What all callers of one peer work with. */
@@ -25,12 +24,12 @@ export interface Context {
 let lastHold = 0;
 
 export class Holder {
-  readonly lock: Lock | Permit;
+  readonly lock: Hold;
   readonly #context: Context;
   readonly #names: readonly HistoryName[];
   readonly #hold = `${process.pid}.${++lastHold}`;
 
-  constructor(context: Context, lock: Lock | Permit, names: readonly HistoryName[]) {
+  constructor(context: Context, lock: Hold, names: readonly HistoryName[]) {
     this.lock = lock;
     this.#context = context;
     this.#names = names;
@@ -63,6 +62,6 @@ export class Holder {
 
   async release(): Promise<void> {
     this.record('release');
-    await this.lock.release();
+    await this.lock.release?.();
   }
 }

@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { LeaderTerm } from '../../../src/peer/api/election.ts';
 import type { Lock } from '../../../src/peer/api/lock.ts';
+import { holdOf } from '../../support/hold.ts';
 import { type Call, names } from './call.ts';
 import type { Context } from './holder.ts';
 
@@ -63,12 +65,12 @@ export const kinds: Readonly<Record<string, Kind>> = {
   elect: (call, { peer }) => {
     const wanted = [{ name: 'leader' }];
     const election = peer.elect('leader', { value: peer.id });
-    const led = election.run((_, lock) => call.work(lock, wanted));
+    const led = election.run((term) => call.work(holdOf('leader', term), wanted));
     return call.ask(wanted, led);
   },
   'singleton, always': async (call, { peer }) => {
     const wanted = [{ name: 'poller' }];
-    const work = (_: AbortSignal, lock: Lock): Promise<unknown> => call.work(lock, wanted);
+    const work = (term: LeaderTerm): Promise<unknown> => call.work(holdOf('poller', term), wanted);
     const poller = peer.singleton('poller', work, { per: 'always' });
     await sleep(call.ms());
     await call.ask(wanted, poller.stop());

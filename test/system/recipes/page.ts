@@ -39,7 +39,7 @@ async function inAnIncident(page: Page, site: Site): Promise<void> {
   for (const peer of [a, b]) {
     peer
       .elect('scheduler', { value: 'a private value' })
-      .run(untilAborted)
+      .run(({ signal }) => untilAborted(signal))
       .catch(() => {});
     await see(page, 'Locks', 'orders-1 leader');
   }

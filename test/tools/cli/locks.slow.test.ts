@@ -43,12 +43,12 @@ test('locks distinguishes leaders, readers, permits and cached locks', async () 
   await Promise.all([a, b].map((peer) => peer.semaphore('smtp', 3).acquire()));
   await (await c.acquire('kept', { linger: 60_000 })).release();
   await new Promise((lead) => {
-    void c.elect('scheduler').run((signal) => {
+    void c.elect('scheduler').run(({ signal }) => {
       lead(null);
       return untilAborted(signal);
     });
   });
-  void b.elect('scheduler').run(untilAborted);
+  void b.elect('scheduler').run(({ signal }) => untilAborted(signal));
   expect((await run(['status'], env)).stdout).toMatch(/and 0 calls are waiting\.\n$/);
   const { stdout } = await run(['locks'], env);
   expect(stdout).toMatch(/^catalog +a and b \(shared\)/m);

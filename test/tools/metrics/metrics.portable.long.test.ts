@@ -121,8 +121,8 @@ test('a permit that no call takes counts as neither a grant nor a hold', async (
 test('a candidate for leader does not count as a waiting call', async () => {
   const { world, a, b, of } = await measuredMesh();
   await world.run(b.acquire(['election', 'singleton']));
-  void errorOf(a.elect('election').run(untilAborted));
-  a.singleton('singleton', untilAborted, { per: 'always' });
+  void errorOf(a.elect('election').run(({ signal }) => untilAborted(signal)));
+  a.singleton('singleton', ({ signal }) => untilAborted(signal), { per: 'always' });
   await world.advance(1_000);
   expect(a.status().pending).toBe(2);
   expect(await of('a')).toMatchObject({ calls_waiting: 0, longest_wait_seconds: 0 });

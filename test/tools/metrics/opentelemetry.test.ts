@@ -62,7 +62,7 @@ test('a span has the error status after a fatal error, but not after close()', a
   const { exporter, provider } = startTracing();
   const { world, a, b } = await meshOfThree();
   await world.run(a.acquire('leader'));
-  const candidate = errorOf(b.elect('leader').run(untilAborted));
+  const candidate = errorOf(b.elect('leader').run(({ signal }) => untilAborted(signal)));
   await world.advance(100);
   await world.run(Promise.all([b.close(), candidate]));
 

@@ -14,7 +14,7 @@ test('each lock has its kind, and the value of an election stays hidden', async 
   await world.run(m.singleton('job', () => {}, { per: 'fire' })(1));
   await world.run(m.semaphore('smtp', 1).acquire());
   void errorOf(m.semaphore('smtp', 1).acquire());
-  void m.elect('boss', { value: 'private' }).run((signal) => untilAborted(signal));
+  void m.elect('boss', { value: 'private' }).run(({ signal }) => untilAborted(signal));
   await world.settle();
   for (const view of [observer, observePeer(n)]) {
     const { locks } = await world.run(view.locks());

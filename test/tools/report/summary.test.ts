@@ -12,7 +12,7 @@ import { openPeer, voterOptions, World } from '../../support/world.ts';
 test('election candidates are shown as candidates, not as waiting calls', async () => {
   const { world, observer, a, b } = await observedMesh(['a', 'b', 'c']);
   for (const peer of [a, b]) {
-    void peer.elect('boss').run(untilAborted);
+    void peer.elect('boss').run(({ signal }) => untilAborted(signal));
     await world.settle();
   }
   const [report, locks] = await world.run(Promise.all([observer.report(), observer.locks()]));

@@ -27,9 +27,9 @@ async function setUp() {
 
 test('a worker is listed with its instance, until it runs nowhere', async () => {
   const { world, a, m, series, show } = await setUp();
-  const first = m.singleton('outbox', untilAborted, always);
+  const first = m.singleton('outbox', ({ signal }) => untilAborted(signal), always);
   await world.advance(100);
-  const second = a.singleton('outbox', untilAborted, always);
+  const second = a.singleton('outbox', ({ signal }) => untilAborted(signal), always);
   const jobs = [{ outcome: 'running', peer: 'm', worker: true }];
   expect(await show()).toMatchObject({ exitCode: 0, json: { jobs, total: 1 } });
   expect(await series('job_last_run_info')).toMatchObject([{ ran_on: 'm', outcome: 'running' }]);
@@ -58,7 +58,7 @@ test.each([
 ])('a worker that fails %s stays failed, and recovers in %d min', async (_how, minutes, runs) => {
   const { world, a, m, series, show } = await setUp();
   let failures = 0;
-  const work = async (signal) => {
+  const work = async ({ signal }) => {
     if (failures === runs.length) return untilAborted(signal);
     await new Promise((done) => world.runtime('a').setTimer(runs[failures] * 1_000, done));
     throw new Error(`Failure ${++failures}`);
@@ -79,7 +79,7 @@ test.each([
 test('one failure after a recovery does not reach the threshold of the alert', async () => {
   const { world, a, series } = await setUp();
   const runs = [0, 0, 0, 0, 600_000];
-  const work = (signal) => {
+  const work = ({ signal }) => {
     if (runs.length === 0) return untilAborted(signal);
     return new Promise((_resolve, reject) => world.runtime('a').setTimer(runs.shift(), reject));
   };
@@ -101,7 +101,7 @@ test('a truncated list counts each worker once', async () => {
   const { world, a } = await setUp();
   for (const name of 'xyz') {
     const runs = [() => Promise.reject(new Error('401')), untilAborted];
-    a.singleton(name, (signal) => runs.shift()(signal), always);
+    a.singleton(name, ({ signal }) => runs.shift()(signal), always);
   }
   await world.advance(5_000);
   expect(await world.run(observePeer(a).jobs({ limit: 1 }))).toMatchObject({ total: 3 });
@@ -109,7 +109,8 @@ test('a truncated list counts each worker once', async () => {
 
 test('healthy workers follow the schedules, and the dashboard labels them', async () => {
   const { world, a, m } = await setUp();
-  for (let index = 0; index < 24; index += 1) m.singleton(`inbox:${index}`, untilAborted, always);
+  for (let index = 0; index < 24; index += 1)
+    m.singleton(`inbox:${index}`, ({ signal }) => untilAborted(signal), always);
   await world.run(a.schedule('payroll', '0 3 * * *', () => {}).run(), 100);
   const report = await world.run(observePeer(a).jobs({ limit: 1 }));
   expect(report).toMatchObject({ jobs: [{ name: 'payroll' }], total: 25 });

@@ -22,7 +22,7 @@ export function startSideWork(peer: Peer, signal: AbortSignal): void {
 
   const scheduler = peer.elect('scheduler');
   const smtp = peer.semaphore('smtp', 2);
-  void repeat(() => scheduler.run((lost) => hang({ signal: lost })));
+  void repeat(() => scheduler.run(hang));
   void repeat(() => peer.withLock('import:catalog', hang, { signal }));
   void repeat(async () => {
     const permit = await smtp.acquire({ signal });

@@ -3,7 +3,7 @@
 import { pbkdf2, pbkdf2Sync } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Lock } from '../../../../src/peer/index.ts';
+import type { LeaderTerm, Lock } from '../../../../src/peer/index.ts';
 import { takeOrders } from '../../../support/parent.ts';
 import { type Event, intervalMs, jobCount } from './verdict.ts';
 
@@ -78,14 +78,14 @@ function report(job: number, due: number): void {
   block(15);
 }
 
-async function write({ name, token }: Lock): Promise<void> {
+async function write({ name, token }: Pick<Lock, 'name' | 'token'>): Promise<void> {
   log({ type: 'write', name, token });
   await sleep(50);
   log({ type: 'write', name, token });
 }
 
-async function poll(signal: AbortSignal, lock: Lock): Promise<void> {
-  while (!signal.aborted) await write(lock);
+async function poll({ signal, token }: LeaderTerm): Promise<void> {
+  while (!signal.aborted) await write({ name: 'outbox', token });
 }
 
 async function payUntilClosing(): Promise<void> {

@@ -2,8 +2,9 @@
 
 import type { Peer } from '../../../../src/peer/api/peer.ts';
 import type { ScheduledRun } from '../../../../src/peer/api/schedule.ts';
+import { type Hold, holdOf } from '../../../support/hold.ts';
 import { now } from '../messages.ts';
-import type { Hold, News } from './probe.ts';
+import type { News } from './probe.ts';
 
 interface Recorder {
   note(news: News): void;
@@ -73,7 +74,7 @@ export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder):
     peer.schedule(job, `${second}/${stepSeconds} * * * * *`, runJob, { retries });
   }
 
-  peer.singleton('worker', (signal, lock) => observe(lock, () => !signal.aborted), {
+  peer.singleton('worker', (term) => observe(holdOf('worker', term), () => !term.signal.aborted), {
     per: 'always',
   });
 
@@ -92,6 +93,7 @@ export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder):
   const semaphore = peer.semaphore('exports', permitNames.length);
   for (let caller = 0; caller < permitCallers; caller++) {
     keepCalling(0, () => {
+      // A permit's tokens increase only within its slot.
       return semaphore.request((permit) => work(holdOf(permitName(permit.slot), permit), 300));
     });
   }
@@ -99,20 +101,4 @@ export function startMixedLoad(peer: Peer, { note, observe, repeat }: Recorder):
 
 function permitName(slot: number): string {
   return `permit ${slot}`;
-}
-
-/** A scheduled run has no `held`, and a permit's tokens increase only within its slot. */
-function holdOf(name: string, source: Pick<ScheduledRun, 'throwIfLost' | 'token'>): Hold {
-  return {
-    name,
-    token: source.token,
-    get held(): boolean {
-      try {
-        source.throwIfLost();
-        return true;
-      } catch {
-        return false;
-      }
-    },
-  };
 }

@@ -6,10 +6,12 @@
 import { openSync, readdirSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { LeaderTerm } from '../../../../src/peer/api/election.ts';
 import type { Lock } from '../../../../src/peer/api/lock.ts';
 import type { Peer } from '../../../../src/peer/api/peer.ts';
 import type { PeerStatus } from '../../../../src/peer/api/status.ts';
 import type { HistoryOperation } from '../../../../src/sim/history/index.ts';
+import { type Hold, holdOf } from '../../../support/hold.ts';
 import { now } from '../messages.ts';
 import { startMixedLoad } from './mixed-load.ts';
 
@@ -55,8 +57,6 @@ export type Entry = News & { readonly at: number };
 export type Load = 'idle' | 'light' | 'mixed' | 'shortLocks' | 'watch' | 'work';
 
 /** What the history needs to know about a lock, a permit or a scheduled run. */
-export type Hold = Pick<Lock, 'held' | 'name' | 'token'>;
-
 export class Probe {
   readonly #peer: Peer;
   readonly #folder: string;
@@ -147,7 +147,9 @@ export class Probe {
     this.#repeat('acquire', 100, async () => {
       await this.#hold(await peer.acquire(`only for ${this.#pid}`), () => false);
     });
-    const lead = (signal: AbortSignal, lock: Lock) => this.#hold(lock, () => !signal.aborted);
+    const lead = (term: LeaderTerm): Promise<void> => {
+      return this.#observe(holdOf('leader', term), () => !term.signal.aborted, 100);
+    };
     peer.singleton('leader', lead, { per: 'always' });
     for (const [job, intervalMs] of Object.entries({ once: 1e12, 'each second': 1_000 })) {
       const options = { catchUp: job === 'once' ? intervalMs : 0 };
