@@ -6,6 +6,7 @@
  * Clocks, timers and sockets are simulated (see src/sim/node-apis).
  */
 
+import { formatMs } from '../../peer/api/words.ts';
 import { describeStep } from '../faults/describe-fault.ts';
 import type { JobWrites } from '../faults/unretried-runs.ts';
 import { requireOwnPeer } from '../guards/escapes.ts';
@@ -16,7 +17,6 @@ import { callReal } from '../state/call-real.ts';
 import type { GoalTracker } from '../state/goal-tracker.ts';
 import { RunState, type RunStateFailure, type RunStateSetup } from '../state/run-state.ts';
 import { SimHangError } from '../state/sim-errors.ts';
-import { formatMs } from '../state/waits.ts';
 import { type Halt, tasksMax, tasksPerInstantMax } from '../world/kernel.ts';
 import { type Clock, runOn, type Simulation } from '../world/run-context.ts';
 import type { Task } from '../world/schedule.ts';

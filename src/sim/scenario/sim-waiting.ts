@@ -1,9 +1,9 @@
 /** Implements `sim.until()` and `sim.at()`, which wait for a condition or a protocol event. */
 
+import { formatMs } from '../../peer/api/words.ts';
 import { functionOf, knownOptions, msOf, numberOf, wordOf } from '../input/argument-checks.ts';
 import type { RunState } from '../state/run-state.ts';
 import { SimTimeoutError } from '../state/sim-errors.ts';
-import { formatMs } from '../state/waits.ts';
 import { type Point, type PointEvent, pointNames } from '../world/point.ts';
 
 /** Options for {@link Sim.until}. */

@@ -2,14 +2,13 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import { messageOf } from '../../peer/api/thrown-values.ts';
-import { describeNames } from '../../peer/api/words.ts';
+import { describeNames, formatMs } from '../../peer/api/words.ts';
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import { describeRequest } from '../trace/describe-request.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenFault, SeenRequest, SeenStep, World, WorldListener } from '../world/world.ts';
-import { formatMs } from './waits.ts';
 
 interface Entry {
   /** Position among all entries of the run. */

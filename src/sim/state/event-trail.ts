@@ -1,11 +1,11 @@
 /** Formats the last events of a run and the scenario's notes as text, for a failure report. */
 
 import { printable } from '../../peer/api/printable.ts';
+import { formatMs } from '../../peer/api/words.ts';
 import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import { describeMessage } from '../trace/describe.ts';
 import type { Kernel } from '../world/kernel.ts';
 import type { Task } from '../world/schedule.ts';
-import { formatMs } from './waits.ts';
 
 /** Number of recent notes to keep. */
 const notesMax = 1_000;

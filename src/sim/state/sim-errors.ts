@@ -2,7 +2,7 @@
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { isError } from '../../peer/api/thrown-values.ts';
-import { formatMs } from './waits.ts';
+import { formatMs } from '../../peer/api/words.ts';
 
 /** Thrown when a wait in the scenario exceeds its timeout, measured in virtual time. */
 export class SimTimeoutError extends Error {

@@ -1,5 +1,6 @@
 /** Tracks the pending calls of the scenario and its programs, so a hang report can list them. */
 
+import { formatMs } from '../../peer/api/words.ts';
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId } from '../../protocol/model/ids.ts';
 import { type CallSite, callSite } from '../call-sites/call-site.ts';
@@ -64,11 +65,6 @@ function describeWait({ actor, what, sinceMs, site }: Wait): string {
   const who = actor === null ? 'the scenario' : actor.name;
   const where = site === null ? '' : `, called from ${site}`;
   return `${who} ${what} (started at virtual time ${formatMs(sinceMs)}${where})`;
-}
-
-/** Formats a time, as in `1,234.567 ms`. */
-export function formatMs(ms: number): string {
-  return `${ms.toLocaleString('en-US', { maximumFractionDigits: 3 })} ms`;
 }
 
 /** Number of stack frames needed to reach the user's code from a core, through its peer. */

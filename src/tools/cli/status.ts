@@ -1,5 +1,6 @@
 /** Implements `lockmesh status`: shows whether the mesh can grant locks. */
 
+import { describeMs } from '../../peer/api/words.ts';
 import { findPid } from '../../peer/sources/directory-listeners.ts';
 import type { MeshReport, MeshView, PeerEntry } from '../observer/index.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
@@ -15,7 +16,7 @@ import {
   voterRows,
   waitLines,
 } from '../report/summary.ts';
-import { formatCount, formatDuration, formatVoterState } from '../report/text.ts';
+import { formatCount, formatVoterState } from '../report/text.ts';
 import type { CommandResult, Lines } from './output.ts';
 import { table } from './table.ts';
 
@@ -74,7 +75,7 @@ export function peerTable(report: MeshReport, members: readonly PeerEntry[] = []
   const voters = voterRows(report).map((voter) => [
     voter.id,
     formatVoterState(voter.state),
-    voter.since === null ? '' : formatDuration(report.at - voter.since),
+    voter.since === null ? '' : describeMs(report.at - voter.since),
     ...detailsOf(voter),
   ]);
   const others = members.map((member) => [member.id, 'member', '', ...detailsOf(member)]);

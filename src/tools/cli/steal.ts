@@ -2,13 +2,13 @@
 
 import { createInterface } from 'node:readline';
 import { printableName } from '../../peer/api/printable.ts';
-import { describeList } from '../../peer/api/words.ts';
+import { describeList, describeMs } from '../../peer/api/words.ts';
 import type { LockReport, Observer, StealReport } from '../observer/index.ts';
 import { describeHolders } from '../report/explain-lock.ts';
 import { withProcesses } from '../report/findings-model.ts';
 import { holderIds, lockRows } from '../report/lock-rows.ts';
 import { describeUnanswered, verdictOf } from '../report/summary.ts';
-import { commandFor, formatDuration } from '../report/text.ts';
+import { commandFor } from '../report/text.ts';
 import { Failure } from './failure.ts';
 import { findLock } from './locks.ts';
 import { type CommandResult, print } from './output.ts';
@@ -40,7 +40,7 @@ export async function steal(
     return resultOf({ name, outcome: 'free', ...nothing });
   }
   if (!report.mesh.allowSteal) {
-    const lease = formatDuration(report.mesh.lease);
+    const lease = describeMs(report.mesh.lease);
     const restart = `Restart the holder. Its lock will be released within ${lease}.`;
     const fix = withProcesses(restart, holderIds(lock), report);
     throw notTaken('The allowSteal option is not enabled on this mesh', fix);
@@ -96,7 +96,7 @@ function resultOf(json: StealReport): CommandResult {
     const fix = `The holder may have lost the lock despite this error. ${inspectHint(json.name)}`;
     throw notTaken(reason ?? outcome, fix);
   }
-  const taken = `Stole ${name} from ${describeList(from)} in ${formatDuration(tookMs)}.`;
+  const taken = `Stole ${name} from ${describeList(from)} in ${describeMs(tookMs)}.`;
   const waiter = token === null ? `${next} is next.` : `${next} holds it now, with token ${token}.`;
   return {
     exitCode: 0,

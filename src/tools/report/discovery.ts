@@ -2,10 +2,11 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
+import { describeMs } from '../../peer/api/words.ts';
 import type { MeshReport } from '../observer/report.ts';
 import { unresponsiveAddresses } from './absences.ts';
 import { askedStatus } from './findings-model.ts';
-import { formatCount, formatDuration, formatTime } from './text.ts';
+import { formatCount, formatTime } from './text.ts';
 
 /** One row of the address table. All strings are escaped for display. */
 export interface AddressRow {
@@ -23,7 +24,7 @@ export function describeDiscovery(report: MeshReport): string | null {
   const count = formatCount(list.length, 'address', 'addresses');
   const listed = `Discovery: ${printable(source)} lists ${count}.`;
   if (foundedAt === null) return listed;
-  const age = formatDuration(report.at - foundedAt);
+  const age = describeMs(report.at - foundedAt);
   return `${listed} The mesh was bootstrapped ${age} ago, at ${formatTime(foundedAt)}.`;
 }
 

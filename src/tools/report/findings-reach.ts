@@ -1,5 +1,6 @@
 /** Finds listed instances that a partial network fault leaves without locks or without a vote. */
 
+import { describeMs } from '../../peer/api/words.ts';
 import { unresponsiveFix } from '../../peer/discovery/explanations.ts';
 import type { LockoutReport, MeshReport, PeerReport } from '../observer/report.ts';
 import { type Listing, reportsOf } from './findings-addresses.ts';
@@ -9,7 +10,6 @@ import {
   isDirectorySource,
 } from './findings-discovery.ts';
 import { type Finding, formatPeers, reportingPeers } from './findings-model.ts';
-import { formatDuration } from './text.ts';
 
 /** Time that a peer may take to join on a busy host, however short the lease is. */
 const joinMs = 5_000;
@@ -62,7 +62,7 @@ export function findLockouts(report: MeshReport, listing: Listing): Finding[] {
   const who = formatPeers(lockouts.map(({ address, peer }) => `${peer} at ${address}`));
   const what = `${who} cannot acquire any locks.`;
   const why =
-    `${first.peer} has had no quorum for at least ${formatDuration(first.ms)}, ` +
+    `${first.peer} has had no quorum for at least ${describeMs(first.ms)}, ` +
     'while other peers are granting locks.';
   const fix =
     `Check that ${first.peer} can open connections to every voter ` +

@@ -2,13 +2,13 @@
 
 import { describeConfiguration } from '../../peer/api/configuration-text.ts';
 import { printable, printableName } from '../../peer/api/printable.ts';
-import { describeList } from '../../peer/api/words.ts';
+import { describeList, describeMs } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { countAbsent } from './absences.ts';
 import { askedStatus, usesDiscovery } from './findings-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
-import { commandFor, formatCount, formatDuration } from './text.ts';
+import { commandFor, formatCount } from './text.ts';
 
 export interface VoterRow extends PeerEntry {
   readonly state: 'votes' | 'recovers' | 'cannot write' | 'silent' | 'unreachable' | 'refused';
@@ -100,7 +100,7 @@ function describeRecovery(report: MeshReport): string {
   const ids = voterRows(report).flatMap(({ id, state }) => (state === 'recovers' ? id : []));
   if (ids.length === 0) return '';
   const who = `${printable(describeList(ids))} ${ids.length === 1 ? 'is' : 'are'}`;
-  const lease = formatDuration(report.mesh.lease);
+  const lease = describeMs(report.mesh.lease);
   return ` ${who} recovering after startup, which normally takes up to ${lease}.`;
 }
 

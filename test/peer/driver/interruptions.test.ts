@@ -46,7 +46,7 @@ test('the error also reports a pause that begins in the same turn as the grant',
   world.stall(60_000);
   await world.settle();
   expect(lock.signal.reason).toMatchObject({
-    message: expect.stringContaining('this process was paused for 60 s'),
+    message: expect.stringContaining('this process was paused for 1 min'),
   });
 });
 

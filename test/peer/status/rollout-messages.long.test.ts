@@ -141,7 +141,7 @@ describe('a rolling update that cannot complete', () => {
     await mesh.world.advance(60_000);
     expect(warnings.filter((line) => line.includes('has been waiting'))).toEqual([
       expect.stringMatching(
-        /0 of 1 voter has .* restart a with the new options.* been waiting for 600 s\.$/,
+        /0 of 1 voter has .* restart a with the new options.* been waiting for 10 min\.$/,
       ),
     ]);
   });

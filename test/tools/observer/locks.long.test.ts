@@ -64,7 +64,7 @@ test('the longest wait is reported even if its call is not first in the queue', 
   }
   await world.advance(1_000);
   const report = await world.run(observer.locks());
-  expect(describeLongestWait(report)).toContain('The longest wait is 3.0 s (lock x).');
+  expect(describeLongestWait(report)).toContain('The longest wait is 3 s (lock x).');
 });
 
 test('the total and the search cover more than 10,000 names', async () => {

@@ -36,8 +36,8 @@ test.each([
   await world.advance(1_000);
   const report = await answered(world, observer.locks({ limit: 2, semaphores }));
   expect(cellsOf(report)).toEqual([
-    ['smtp', heldBy, '3.0 s', '130, up to 2.0 s'],
-    ['outer', 'm', '3.0 s', ''],
+    ['smtp', heldBy, '3 s', '130, up to 2 s'],
+    ['outer', 'm', '3 s', ''],
   ]);
   expect(report).toMatchObject({ total: 2, truncated: false });
   expect(report.locks[0]?.waiters[0]).toMatchObject({ peer: 'm', holding: ['outer'] });
@@ -94,7 +94,7 @@ test('a list of single permits becomes one row, even during a handoff', async ()
     return at === 0 ? { ...lock, holders: [], holderCount: 0 } : lock;
   });
   expect(cellsOf({ ...report, locks })).toEqual([
-    ['smtp', 'a (2 of 3 permits)', '1.0 s', '7, up to 1.0 s'],
+    ['smtp', 'a (2 of 3 permits)', '1 s', '7, up to 1 s'],
   ]);
 });
 

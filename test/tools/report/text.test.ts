@@ -3,7 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { printable, printableJson, printableName } from '../../../src/peer/api/printable.ts';
-import { commandFor, formatDuration } from '../../../src/tools/report/text.ts';
+import { describeMs } from '../../../src/peer/api/words.ts';
+import { commandFor } from '../../../src/tools/report/text.ts';
 import { skipOnWindows } from '../../support/systems.ts';
 
 test.each([
@@ -39,14 +40,18 @@ test.for(['a:1', "it's", '$(echo x) `echo y` *', 'a\nb', "\x1b'; echo \u202eä\\
 
 test.each([
   [-5, '0 ms'],
+  [0.49, '0.4 ms'],
   [999.9, '999 ms'],
+  [2_000, '2 s'],
   [9_999, '9.9 s'],
   [59_999, '59 s'],
   [60_000, '1 min'],
+  [119_999, '1 min 59 s'],
+  [150_000, '2 min'],
   [10_260_000, '2 h 51 min'],
   [532_800_000, '6 d 4 h'],
 ])('%d ms is formatted as %s', (ms, text) => {
-  expect(formatDuration(ms)).toBe(text);
+  expect(describeMs(ms)).toBe(text);
 });
 
 test('a command quotes hidden characters without TextEncoder, which Jest with jsdom lacks', () => {

@@ -67,11 +67,6 @@ export function bad(text: string): string {
   return isJson ? text : styled('red', text);
 }
 
-/** Formats a duration as `1.23 s`, or as `4.5 ms` if it is below 100 ms. */
-export function duration(ms: number): string {
-  return ms < 100 ? `${ms.toFixed(1)} ms` : `${(ms / 1_000).toFixed(2)} s`;
-}
-
 function aligned(cell: string | number, width: number): string {
   return typeof cell === 'number' ? String(cell).padStart(width) : cell.padEnd(width);
 }

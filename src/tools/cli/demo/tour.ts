@@ -7,9 +7,10 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { describeMs } from '../../../peer/api/words.ts';
 import { hasSignals } from './children.ts';
 import { monotonicMs } from './messages.ts';
-import { bad, chapter, duration, good, say, table, title } from './screen.ts';
+import { bad, chapter, good, say, table, title } from './screen.ts';
 import { lease, type Stage } from './stage.ts';
 
 const startedAt = monotonicMs();
@@ -54,7 +55,7 @@ export async function killHolder(stage: Stage, name: string): Promise<void> {
   const [{ from, seenAt, token }] = await Promise.all([takenOver, stage.end(name, 'SIGKILL')]);
   say(
     from,
-    `holds the lock (token ${token}): ${good(`took over after ${duration(seenAt - killedAt)}`)}`,
+    `holds the lock (token ${token}): ${good(`took over after ${describeMs(seenAt - killedAt)}`)}`,
   );
 }
 
@@ -72,20 +73,20 @@ async function pauseHolder(stage: Stage, name: string): Promise<boolean> {
   const { from, seenAt, token } = await takenOver;
   say(
     from,
-    `holds the lock (token ${token}): ${good(`took over after ${duration(seenAt - pausedAt)}`)}`,
+    `holds the lock (token ${token}): ${good(`took over after ${describeMs(seenAt - pausedAt)}`)}`,
   );
   await sleep(Math.max(0, pausedAt + lease + 1_000 - monotonicMs()));
   const awake = stage.next('woke');
   const resumedAt = monotonicMs();
   stage.resume(name);
-  say(name, `${words.resume} after ${duration(resumedAt - pausedAt)}`);
+  say(name, `${words.resume} after ${describeMs(resumedAt - pausedAt)}`);
   const { at: wokeAt, held, abortedAt, reason, lateWriteTaken } = await awake;
   const hasDetectedLoss = !held && !lateWriteTaken && reason === 'ERR_LOCK_LOST';
   say(
     name,
-    `wakes up ${duration(wokeAt - resumedAt)} later, and lock.held is ${shown(!held, held)}`,
+    `wakes up ${describeMs(wokeAt - resumedAt)} later, and lock.held is ${shown(!held, held)}`,
   );
-  say(name, `lock.signal is aborted with ${reason} after ${duration(abortedAt - resumedAt)}`);
+  say(name, `lock.signal is aborted with ${reason} after ${describeMs(abortedAt - resumedAt)}`);
   const fate = lateWriteTaken ? 'accepted' : 'rejected';
   say(
     'register',
@@ -118,7 +119,7 @@ async function stopHolder(stage: Stage, name: string): Promise<void> {
   const [{ seenAt: leftAt }, { from, seenAt, token }] = await Promise.all([left, handoff]);
   say(
     from,
-    `holds the lock (token ${token}): ${good(`handoff took ${duration(seenAt - leftAt)}`)}`,
+    `holds the lock (token ${token}): ${good(`handoff took ${describeMs(seenAt - leftAt)}`)}`,
   );
   await stopped;
 }
@@ -147,7 +148,7 @@ function evaluate(stage: Stage, detectedLoss: boolean): boolean {
       ? good('no overlapping holders, tokens always increased')
       : bad('see TROUBLE above');
   say('register', `${seen}; stale writes rejected: ${refused}`);
-  title(`${isSafe ? 'Safe' : 'NOT SAFE'}. Finished in ${duration(monotonicMs() - startedAt)}`);
+  title(`${isSafe ? 'Safe' : 'NOT SAFE'}. Finished in ${describeMs(monotonicMs() - startedAt)}`);
   return isSafe;
 }
 

@@ -1,7 +1,7 @@
 /** Renders the voter table and the list of members. */
 
-import { describeList } from '../../../peer/api/words.ts';
-import { formatCount, formatDuration, formatVoterState } from '../../report/text.ts';
+import { describeList, describeMs } from '../../../peer/api/words.ts';
+import { formatCount, formatVoterState } from '../../report/text.ts';
 import type { Overview } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
@@ -27,7 +27,7 @@ export function Voters({ at, from, voters, members }: Overview) {
               <td class="state">
                 <Sign health={health} /> {formatVoterState(state)}
               </td>
-              <td class="figure">{since === null ? '–' : formatDuration(at - since)}</td>
+              <td class="figure">{since === null ? '–' : describeMs(at - since)}</td>
               <td class="figure">{id === from ? 'this peer' : formatRoundTrip(roundTripMs)}</td>
               <td class="figure wide">{held?.toLocaleString('en-US') ?? '–'}</td>
               <td class="figure wide">{waiting?.toLocaleString('en-US') ?? '–'}</td>
@@ -47,6 +47,5 @@ export function Voters({ at, from, voters, members }: Overview) {
 }
 
 export function formatRoundTrip(ms: number | null): string {
-  if (ms === null) return '–';
-  return ms < 10 ? `${ms.toFixed(1)} ms` : formatDuration(ms);
+  return ms === null ? '–' : describeMs(ms);
 }

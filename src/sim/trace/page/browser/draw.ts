@@ -1,5 +1,6 @@
 /** Draws the visible part of the trace on the viewer's canvas, skipping off-screen events. */
 
+import { formatMs } from '../../../../peer/api/words.ts';
 import type { TimelineFault } from '../../timeline.ts';
 import type { PageHold } from '../page-data.ts';
 import {
@@ -26,7 +27,6 @@ import {
   eventAt,
   faults,
   firstShownAt,
-  formatMs,
   gutter,
   holds,
   lanes,

@@ -3,6 +3,7 @@
  * controls and the event details panel.
  */
 
+import { formatMs } from '../../../../peer/api/words.ts';
 import type { PageEvent, PageHold } from '../page-data.ts';
 import { chart, clearColorCache, laneY, overview, rowY } from './canvas.ts';
 import { drawAll } from './draw.ts';
@@ -13,7 +14,6 @@ import {
   eventAt,
   firstShownAt,
   focus,
-  formatMs,
   gutter,
   holds,
   lanes,

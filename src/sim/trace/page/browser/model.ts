@@ -167,8 +167,3 @@ export function scrollIntoView(index: number): void {
     clampView();
   }
 }
-
-export function formatMs(ms: number): string {
-  if (ms >= 10000) return `${(ms / 1000).toFixed(3)} s`;
-  return `${(Math.round(ms * 1000) / 1000).toLocaleString('en-US')} ms`;
-}
