@@ -4,9 +4,10 @@
  * it is released or lost. Names and holds are replaced by numbers.
  */
 
+import { groupBy } from '../../peer/api/group-by.ts';
 import { HistoryError } from './history-error.ts';
 import type { LockRules } from './lock-rules.ts';
-import { getOrCreate, groupBy, numberOf } from './maps.ts';
+import { getOrCreate, numberOf } from './maps.ts';
 import { nestedReadersIn } from './nested-readers.ts';
 import {
   type HistoryOperation,

@@ -4,8 +4,8 @@
  * this also works for downgrades, and for an end that overlaps its grant, as with clock skew.
  */
 
+import { groupBy } from '../../peer/api/group-by.ts';
 import { Highest, type Ranked } from './lock-table.ts';
-import { groupBy } from './maps.ts';
 import type { Move } from './moves.ts';
 
 interface Hold {
