@@ -1,6 +1,6 @@
 /** Lists all faults that a swarm can draw. Reordering them changes the faults of every seed. */
 
-import type { Mishap } from '../world/link.ts';
+import { type Mishap, mishaps } from '../world/link.ts';
 import { driftPpmMax } from '../world/machine-clock.ts';
 import type { Fault, FaultKind, Shape } from './fault.ts';
 import type { FaultSampler, Target } from './fault-sampler.ts';
@@ -93,16 +93,6 @@ function disk(
   if (!sampler.mesh.hasDisk || how.host >= sampler.mesh.voters) return null;
   return { do: 'disk', ...how, forMs: sampler.duration() };
 }
-
-const mishaps: readonly Mishap[] = [
-  'lost',
-  'repeated',
-  'reordered',
-  'corrupted',
-  'truncated',
-  'oversized',
-  'replayed',
-];
 
 export const shapes: readonly Shape[] = [
   'halves',
