@@ -58,7 +58,7 @@ test.each([
   await world.advance(1_000);
   world.wallAtZero += 3_600_000;
   expect(lossOf(lock)).toMatchObject({
-    message: expect.stringMatching(/^Lost "x": this host's wall clock jumped forward by 3600 s/),
+    message: expect.stringMatching(/^Lost "x": this host's wall clock jumped forward by 1 h 0 min/),
   });
 });
 
