@@ -33,7 +33,7 @@ async function serve(request, response) {
   response.writeHead(status).end(`${text}\n`);
 }
 
-const health = healthHandler(peer, { joined: true }); // serves /livez, /readyz and /joined
+const health = healthHandler(peer); // serves /livez, /readyz and /joined
 const server = createServer((request, response) => {
   health(request, response, () => serve(request, response));
 });

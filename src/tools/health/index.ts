@@ -23,18 +23,17 @@ export type HealthHandler = (
 /** Options for {@link healthHandler}. */
 export interface HealthOptions {
   /**
-   * Whether to also serve `/joined`. If `false`, your application is free to handle that path
-   * itself.
+   * Whether to serve `/joined`. Set it to `false` if your application handles that path itself.
    *
-   * @default false
+   * @default true
    */
   readonly joined?: boolean | undefined;
 }
 
 /**
- * Creates a handler for the `/livez` and `/readyz` probes, which respond with 200 or 503 based on
- * `peer.health()`. Responses never include lock names, peer IDs or addresses, so the probes do not
- * need authentication.
+ * Creates a handler for the `/livez`, `/readyz` and `/joined` probes, which respond with 200 or
+ * 503. The first two report `peer.health()`. Responses never include lock names, peer IDs or
+ * addresses, so the probes do not need authentication.
  *
  * The liveness probe, `/livez`, fails only if a fatal error has closed the peer. It keeps passing
  * when the mesh loses its quorum, because a failing probe would make your orchestrator restart
@@ -54,8 +53,8 @@ export interface HealthOptions {
  * - `closing`, `closed`: your code has called `close()`.
  * - `the peer closed because of a fatal error`: the peer must be restarted.
  *
- * If you set `joined: true`, the handler also serves `/joined`, which responds with the value of
- * `peer.status().state`. The status code is 200 for `ready` and `unready`, and 503 otherwise.
+ * `/joined` responds with the value of `peer.status().state`. The status code is 200 for `ready`
+ * and `unready`, and 503 otherwise.
  *
  * If you use `discover`, point the readiness probe at `/joined`. A rolling update then waits for
  * each new instance to join, but your service stays up if the mesh loses its quorum. If you use
@@ -83,7 +82,7 @@ export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandle
   const act = 'create health handler';
   // Ignore the array index that `peers.map(healthHandler)` passes as `options`.
   const known = optionsOf(typeof options === 'number' ? undefined : options, act, ['joined']);
-  const joined = flagOf(known.joined ?? false, 'joined', act);
+  const joined = flagOf(known.joined ?? true, 'joined', act);
   const paths = joined ? ['/livez', '/readyz', '/joined'] : ['/livez', '/readyz'];
   return ({ method = '', url = '' }, response, next) => {
     const [path = ''] = url.split('?', 1);

@@ -40,7 +40,7 @@ async function clientOf(server: Server) {
 
 test.each(Object.entries(servers))('in %s, only /readyz needs a quorum', async (_name, make) => {
   const { world, a, b, c } = await meshOfThree();
-  const ask = await clientOf(await make(healthHandler(a, { joined: true })));
+  const ask = await clientOf(await make(healthHandler(a)));
   expect(await ask('/readyz?verbose')).toBe('200 ready');
   expect(await ask('/joined')).toBe('200 ready');
   expect(await ask('/readyz', 'HEAD')).toBe('200');
@@ -54,11 +54,14 @@ test.each(Object.entries(servers))('in %s, only /readyz needs a quorum', async (
   expect(await ask('/joined')).toBe('503 closed');
 });
 
-test('by default, /joined is left to the application', async () => {
-  const health = healthHandler((await onePeer()).peer);
+test.each([
+  [true, '200 ready'],
+  [false, '200 app'],
+])('with joined: %s, /joined responds with %s', async (joined, expected) => {
+  const health = healthHandler((await onePeer()).peer, { joined });
   const app = express().use(health, (_request, response) => response.send('app'));
   const ask = await clientOf(createServer(app));
-  expect(await ask('/joined')).toBe('200 app');
+  expect(await ask('/joined')).toBe(expected);
 });
 
 test('invalid options are rejected', async () => {
