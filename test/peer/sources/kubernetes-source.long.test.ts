@@ -89,13 +89,10 @@ test('an intermediate CA needs no root, and its siblings are not trusted', async
   await expectFailure(/untrusted certificate/);
 });
 
-test.each([
-  ['KUBERNETES_SERVICE_PORT_HTTPS', 'none'],
-  ['KUBERNETES_SERVICE_PORT', undefined],
-])('the other environment variable provides the port if %s is %s', async (name, value) => {
-  await mockApi(pods(pod(ip)));
-  vi.stubEnv(name, value);
-  expect((await list()).list).toEqual([address]);
+test('the error for a missing API port names the environment variable', async () => {
+  await mockApi(pods());
+  vi.stubEnv('KUBERNETES_SERVICE_PORT', undefined);
+  expect(list).toThrow('KUBERNETES_SERVICE_PORT is not set');
 });
 
 test('the error for an invalid API port shows its value', async () => {

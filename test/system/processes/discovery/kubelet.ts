@@ -197,7 +197,6 @@ export class Kubelet {
       PATH: process.env.PATH,
       KUBERNETES_SERVICE_HOST: this.#site.hub.address,
       KUBERNETES_SERVICE_PORT: '6443',
-      KUBERNETES_SERVICE_PORT_HTTPS: '6443',
       LOCKMESH_ZONE: spec.nodeName, // real nodes differ in their boot id
     };
     for (const { secretRef } of envFrom) {
