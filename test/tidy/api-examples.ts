@@ -15,7 +15,7 @@ export interface Call {
 
 const implementedByUsers = 'DateLike|LockSubject|Logger|MetricsRegistry|\\w+Options';
 const detailsOfSimulator =
-  'History\\w+|LockScript|Sim(Channel|Clock|Drop|Link|Partition|Process|Random|Steps|Test|Verdict)';
+  'History\\w+|LockScript|Sim(Channel|Clock|Drop|Link|Partition|Process|Random|Test|Verdict)';
 const brokenAssumptions = 'SimDeployment\\.(allowTwoMeshes|freezeAnswers|unlist)';
 
 /** Matches the names of the calls that need no example. */

@@ -4,34 +4,15 @@
  * what happens to other messages.
  */
 
-import { parseFrame } from '../../peer/codec/frame-codec.ts';
 import { delayUs, type Latency } from './latency.ts';
 import { draw } from './random.ts';
-
-/** The connection that a parcel belongs to. */
-export interface ParcelWire {
-  /** The machine that dialed. */
-  readonly dialer: string;
-  /** Whether the connection is between programs rather than peers. */
-  readonly isProgram: boolean;
-}
 
 /** A unit of traffic that can wait on a held link. */
 export interface Parcel {
   /** A message, a close notification, a dial, or the reply to a dial. */
   readonly kind: 'message' | 'end' | 'dial' | 'answer';
-  readonly wire: ParcelWire;
-  /** The bytes of a message; `null` for the other kinds. */
-  readonly bytes: Uint8Array | null;
-  /** Returns whether the parcel is lost or its receiver is gone, so delivery has no effect. */
-  isObsolete(): boolean;
-}
-
-/** Classifies a message. An `empty` frame is a keep-alive. */
-export function kindOfMessage(bytes: Uint8Array): 'handshake' | 'frame' | 'empty' {
-  const parsed = parseFrame(bytes);
-  if (!parsed.ok) return 'handshake';
-  return parsed.frame.messages.length === 0 ? 'empty' : 'frame';
+  /** The connection that the parcel belongs to. */
+  readonly wire: object;
 }
 
 /** The ways in which a `hostile` fault can affect a message. */
@@ -67,7 +48,7 @@ export class Link {
   tap: Tap | null = null;
   readonly #key: number;
   #waiting: Waiting[] = [];
-  /** During manual delivery, a predicate for the parcels that pass without a call to `take`. */
+  /** During `holdEach`, a predicate for the parcels that still pass. */
   #passesBy: ((parcel: Parcel) => boolean) | null = null;
   #index = 0;
   #holds = 0;
@@ -98,32 +79,15 @@ export class Link {
     this.#flush();
   }
 
-  /** Starts manual delivery, which has no latency. Holds each parcel that `passesBy` rejects. */
+  /** Holds each parcel that `passesBy` rejects, like a firewall. The others have no latency. */
   holdEach(passesBy: (parcel: Parcel) => boolean): void {
     this.#passesBy = passesBy;
   }
 
-  /** Ends manual delivery if it started with this `passesBy`. Calls to `hold` stay in effect. */
+  /** Ends `holdEach` if it started with this `passesBy`. Calls to `hold` stay in effect. */
   releaseEach(passesBy: (parcel: Parcel) => boolean): void {
     if (this.#passesBy === passesBy) this.#passesBy = null;
     this.#flush();
-  }
-
-  /**
-   * The held parcels, oldest first. Held calls to external services have no parcel, so they are not
-   * included.
-   */
-  get parcels(): readonly Parcel[] {
-    return this.#waiting.flatMap(({ parcel }) => parcel ?? []);
-  }
-
-  /** Delivers or drops one of the held `parcels`. */
-  take(parcel: Parcel, how: 'pass' | 'lose'): void {
-    const found = this.#waiting.find((each) => each.parcel === parcel);
-    if (found === undefined) return;
-    this.#waiting = this.#waiting.filter((each) => each !== found);
-    if (how === 'pass') found.pass();
-    this.#passFree();
   }
 
   /** Refuses dials until `accept`. Each `refuse` needs its own `accept`. */

@@ -8,7 +8,7 @@ import { End, type Wire } from './connection.ts';
 import type { Effects } from './effects.ts';
 import type { Kernel } from './kernel.ts';
 import type { Latency } from './latency.ts';
-import { Link, type Parcel } from './link.ts';
+import { Link } from './link.ts';
 import { keyOf } from './random.ts';
 import { type Actor, whenAwake } from './schedule.ts';
 
@@ -160,15 +160,6 @@ export class Network {
     }
   }
 
-  /** Breaks the connections between two machines. Messages in transit still arrive. */
-  sever(one: string, other: string): void {
-    this.watcher?.onReset(one, other);
-    for (const { dialer, acceptor } of this.#between(one, other)) {
-      dialer.sever();
-      acceptor.sever();
-    }
-  }
-
   /**
    * Makes the connections between two machines half-open. Only the machine `notified` sees them
    * close.
@@ -226,7 +217,7 @@ export class Network {
   #dial(from: Actor, url: string, isProgram: boolean): Connection {
     const to = this.machineAt(new URL(url).hostname);
     const dial = { from, url, there: this.link(from.name, to), back: this.link(to, from.name) };
-    const wire = this.#wire(from.name, isProgram, () => this.#forget(end));
+    const wire = this.#wire(isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });
     this.#dialing.add(end);
     const send = (): void => {
@@ -234,7 +225,7 @@ export class Network {
       const run = (): void => this.#arrive(dial, end, wire);
       this.#setup.kernel.after(delayUs, { kind: 'accept', actor: null, detail: url, run });
     };
-    whenAwake(from, () => dial.there.whenOpen(dialParcel('dial', wire, end), send));
+    whenAwake(from, () => dial.there.whenOpen({ kind: 'dial', wire }, send));
     if (dial.there.isHeld) this.#setup.effects.count('dials swallowed');
     return end;
   }
@@ -250,7 +241,7 @@ export class Network {
     const listening = this.#listeners.get(url);
     if (listening === undefined || there.refusesDials) {
       if (there.refusesDials) effects.count('dials refused');
-      back.whenOpen(dialParcel('answer', wire, end), () => {
+      back.whenOpen({ kind: 'answer', wire }, () => {
         end.break(`connect ECONNREFUSED ${url}`, back.delayUs(back.next()), 'connection-refused');
       });
       return;
@@ -268,19 +259,18 @@ export class Network {
       if (acceptor.isOpen) listening.onConnection(acceptor);
     };
     kernel.after(0, { kind: 'open', actor, detail: remote, run: accept });
-    back.whenOpen(dialParcel('answer', wire, end), () => {
+    back.whenOpen({ kind: 'answer', wire }, () => {
       const run = (): void => end.open(true);
       const delayUs = back.delayUs(back.next());
       kernel.after(delayUs, { kind: 'open', actor: from, detail: url, run });
     });
   }
 
-  #wire(dialer: string, isProgram: boolean, onGone: () => void): Wire {
+  #wire(isProgram: boolean, onGone: () => void): Wire {
     const { kernel, effects } = this.#setup;
     return {
       kernel,
       effects,
-      dialer,
       isProgram,
       isTls: this.isTls,
       onGone,
@@ -303,8 +293,4 @@ export class Network {
   #forgetIfGone(pair: Pair): void {
     if (pair.dialer.isGone && pair.acceptor.isGone) this.#pairs.delete(pair);
   }
-}
-
-function dialParcel(kind: 'dial' | 'answer', wire: Wire, dialer: End): Parcel {
-  return { kind, wire, bytes: null, isObsolete: () => dialer.isGone };
 }
