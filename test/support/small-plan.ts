@@ -2,7 +2,13 @@
 
 import type { FaultStep } from '../../src/sim/faults/fault.ts';
 
+interface SmallPlan {
+  readonly version: number;
+  readonly mesh: { readonly voters: number; readonly members: number };
+  readonly steps: readonly FaultStep[];
+}
+
 /** Three voters, and these steps. */
-export function smallPlan(steps: readonly FaultStep[] = []) {
+export function smallPlan(steps: readonly FaultStep[] = []): SmallPlan {
   return { version: 2, mesh: { voters: 3, members: 0 }, steps };
 }

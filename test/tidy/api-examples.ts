@@ -15,8 +15,8 @@ export interface Call {
 
 const implementedByUsers = 'DateLike|LockSubject|Logger|MetricsRegistry|\\w+Options';
 const detailsOfSimulator =
-  'History\\w+|LockScript|Sim(Channel|Clock|Drop|Link|Partition|Process|Random|Test|Verdict)';
-const brokenAssumptions = 'SimDeployment\\.(allowTwoMeshes|freezeAnswers|unlist)';
+  'History\\w+|LockScript|Sim(Clock|Drop|Link|Partition|Process|Random|Test|Verdict)';
+const brokenAssumptions = 'SimDeployment\\.(freezeAnswers|unlist)';
 
 /** Matches the names of the calls that need no example. */
 export const needsNoExample: RegExp = new RegExp(

@@ -56,8 +56,6 @@ export interface OneRun {
   readonly tasks: number;
   readonly effects: Readonly<Record<string, number>>;
   readonly goalTracker: GoalTracker;
-  /** The goals that were reached, including the built-in goals. */
-  readonly witnessed: readonly string[];
   readonly hash: string;
   readonly checkpoints: readonly string[];
 }
@@ -171,7 +169,6 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     hasDatabaseRace: runState.hasDatabaseRace,
     hasSeenRequest: runState.points.hasSeenRequest,
     unretriedWrites: runState.faultSchedule.unretriedWrites,
-    witnessed: runState.witnessed,
     simulatedMs: failure?.atMs ?? nowMs,
     grants: grants.count,
     grantsUnderFault: grants.underFault,

@@ -390,6 +390,7 @@ export class SimDeployment {
    * the same lock. If you call it again, the new period replaces the previous one.
    *
    * @throws `TypeError` for an invalid duration
+   * @internal
    */
   allowTwoMeshes(ms: number): void {
     const untilMs = this.#runState.nowMs + msOf('allow split brain', ms);

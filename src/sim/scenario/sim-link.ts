@@ -116,7 +116,7 @@ export class SimLink {
 
   /**
    * Drops WebSocket frames on this link. If a dropped frame contains several messages, all of them
-   * are lost. Channel messages and `request` calls are not affected. Peers can detect a missing
+   * are lost. Your own connections and `request` calls are not affected. Peers can detect a missing
    * frame and reconnect, even though a real connection never loses individual frames.
    *
    * @param type if set, only frames that contain a message of this type are dropped
@@ -148,7 +148,7 @@ export class SimLink {
 
   #pass(bytes: Uint8Array): Uint8Array | null {
     const parsed = parseFrame(bytes);
-    // Handshake and channel messages do not parse as frames, and are never dropped.
+    // Messages that are not frames, such as those of the handshake, are never dropped.
     if (!parsed.ok) return bytes;
     const types = typesIn(parsed.frame);
     return this.#drops.some((drop) => drop.takes(types)) ? null : bytes;

@@ -50,7 +50,6 @@ export class Program {
       peer,
       signal: abortController.signal,
       stream,
-      onError,
     });
     const run = (): void => {
       kernel.noteMicrotasks();

@@ -10,9 +10,9 @@
  * configuration from the last 1.25 lease periods.
  */
 
-import type { Goal } from '../../../src/sim/checks/goals.ts';
 import type { SimNode, SwarmOptions } from '../../../src/sim/index.ts';
 import { swarm } from '../../../src/sim/index.ts';
+import type { Goal } from '../../support/goals/goals.ts';
 import type { Target } from './changes.ts';
 import type { Run } from './run.ts';
 import { calm, cut, five, type Story, stall, three } from './story.ts';

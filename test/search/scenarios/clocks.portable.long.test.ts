@@ -2,6 +2,7 @@
 
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
+import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
@@ -88,7 +89,9 @@ describe('scenario 5: a pause longer than the lease, with responses in the buffe
     expect(loss.code).toBe('ERR_LOCK_LOST');
     await sim.sleep(1_000);
     expect([first.held, lock.held]).toEqual([false, true]);
-    expect(sim).toHaveWitnessed('a claim was granted while a holder that had lost it stood still');
+    expect(goalsOf(sim)).toContain(
+      'a claim was granted while a holder that had lost it stood still',
+    );
   });
 });
 

@@ -3,6 +3,7 @@
  */
 
 import { describe, expect } from 'vitest';
+import { goalsOf } from '../../support/goals/goals.ts';
 import { type Asked, ask, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
@@ -19,7 +20,7 @@ describe('scenario 3: claims that cross are granted in turn', () => {
     const given = sim.at('yield delivered', { timeout: 10 });
     const both = [ask(sim, 'a', 'x'), ask(sim, 'b', 'x')];
     await given;
-    expect(sim).toHaveWitnessed('a vote was given back');
+    expect(goalsOf(sim)).toContain('a vote was given back');
     await sim.until(() => both.some(({ lock }) => lock !== null), { timeout: 10 });
     await sim.sleep(100);
 
@@ -63,7 +64,7 @@ describe('scenario 3: claims that cross are granted in turn', () => {
         });
       }
     }
-    expect(sim).toHaveWitnessed('a vote was given back');
+    expect(goalsOf(sim)).toContain('a vote was given back');
     expect(sim.now - (all[0]?.askedAt ?? 0)).toBeLessThan(60);
   });
 });

@@ -1,6 +1,7 @@
 /** Coordinators that crash, and holders that release or shut down while their connections fail. */
 
 import { describe, expect } from 'vitest';
+import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, failed, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
@@ -20,7 +21,7 @@ describe('scenario 14: the coordinator crashes between prepare and commit', () =
     const second = ask(sim, 'b', 'x');
     await sim.node('a').restart();
     await granted(sim, second);
-    expect(sim).toHaveWitnessed('a voter kept entries of an older incarnation');
+    expect(goalsOf(sim)).toContain('a voter kept entries of an older incarnation');
     expect(sim.effects['leases expired']).toBe(2);
     expect(second.grantedAt - diedAt).toBeGreaterThan(sim.mesh.lease - 2);
     expect(second.grantedAt - diedAt).toBeLessThan(sim.mesh.lease + 10);
@@ -58,7 +59,7 @@ describe('scenario 14: the coordinator crashes between prepare and commit', () =
 
     // The second call's ticket is smaller than the token that a was granted.
     const lock = await granted(sim, second);
-    expect(sim).toHaveWitnessed('a token was raised');
+    expect(goalsOf(sim)).toContain('a token was raised');
     expect(lock.token).toBeGreaterThan(token);
   });
 
@@ -101,7 +102,7 @@ describe('scenario 15: RELEASE during connection loss', () => {
     // The maximum redial delay, plus a few round trips.
     expect(second.grantedAt - healedAt).toBeLessThan(1_100);
     expect(lock.token).toBeGreaterThan(first.token);
-    expect(sim).toHaveWitnessed('an entry was ended by not being named');
+    expect(goalsOf(sim)).toContain('an entry was ended by not being named');
   });
 
   simTest('without a reconnect, the lock is freed within a lease', { network: 1 }, async (sim) => {

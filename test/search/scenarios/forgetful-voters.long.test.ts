@@ -1,6 +1,7 @@
 /** Voters that restart, and forget the votes that they have cast. */
 
 import { describe, expect } from 'vitest';
+import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
@@ -23,7 +24,7 @@ describe('scenario 1: volatile votes, eight voters', () => {
     await sim.sleep(3 * sim.mesh.lease);
     expect(first.held).toBe(true);
     expect(second).toMatchObject({ lock: null, code: null });
-    expect(sim).toHaveWitnessed('a held claim was told to a voter in recovery');
+    expect(goalsOf(sim)).toContain('a held claim was told to a voter in recovery');
 
     await first.release();
     const releasedAt = sim.now;
@@ -73,8 +74,8 @@ describe('scenario 12: a voter restarts and forgets its votes', () => {
     // The lock is held by a's own vote, and by the vote that b cast again after learning of it.
     expect(first.held).toBe(true);
     expect(second.lock).toBe(null);
-    expect(sim).toHaveWitnessed('a held claim was told to a voter in recovery');
-    expect(sim).toHaveWitnessed('a held claim gained a vote');
+    expect(goalsOf(sim)).toContain('a held claim was told to a voter in recovery');
+    expect(goalsOf(sim)).toContain('a held claim gained a vote');
 
     await first.release();
     expect((await granted(sim, second, 10)).token).toBeGreaterThan(first.token);
@@ -94,7 +95,7 @@ describe('scenario 12: a voter restarts and forgets its votes', () => {
     expect(loss.at).toBeLessThan(second.grantedAt);
     expect(second.grantedAt - restartedAt).toBeGreaterThan(sim.mesh.lease - 2);
     expect(lock.token).toBeGreaterThan(first.token);
-    expect(sim).toHaveWitnessed('a voter left recovery after a lease');
+    expect(goalsOf(sim)).toContain('a voter left recovery after a lease');
   });
 
   simTest('the lock survives two concurrent restarts', { network: 1 }, async (sim) => {
@@ -104,7 +105,7 @@ describe('scenario 12: a voter restarts and forgets its votes', () => {
     expect(sim.effects['votes forgotten']).toBe(2);
     const peers = await Promise.all(['b', 'c'].map((id) => sim.node(id).restart()));
     await Promise.all(peers.map((peer) => peer.ready()));
-    expect(sim).toHaveWitnessed('a voter left recovery when all had settled');
+    expect(goalsOf(sim)).toContain('a voter left recovery when all had settled');
 
     expect(await sim.node('c').peer.tryAcquire('x')).toBe(null);
     await sim.sleep(3 * sim.mesh.lease);
@@ -162,7 +163,7 @@ simTest(
     const told = sim.at('vote delivered', { node: 'a', with: 'd', timeout: 1_000 });
     joinD();
     await told;
-    expect(sim).toHaveWitnessed('a held claim gained a vote');
+    expect(goalsOf(sim)).toContain('a held claim gained a vote');
 
     // e requests x and votes for itself. Once c has expired a's session, c votes for e too.
     const second = ask(sim, 'e', 'x');

@@ -3,6 +3,7 @@
  */
 
 import { describe, expect } from 'vitest';
+import { goalsOf } from '../../support/goals/goals.ts';
 import { type Asked, ask, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
@@ -50,7 +51,7 @@ describe('scenario 10: readers and a queued writer', () => {
       ['a', 'b'].map((id) => sim.node(id).peer.acquire('x', shared)),
     );
     expect(readers.map(({ held }) => held)).toEqual([true, true]);
-    expect(sim).toHaveWitnessed('a shared claim was held by two at once');
+    expect(goalsOf(sim)).toContain('a shared claim was held by two at once');
     const writers: Asked[] = ['a', 'b'].map((id, index) => {
       void readers[index]?.release();
       return ask(sim, id, 'x');

@@ -1,6 +1,7 @@
 /** Claims that outlive their session or their call, or that block a retry by the same peer. */
 
 import { describe, expect } from 'vitest';
+import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, failed, granted } from './asked.ts';
 import { simTest } from './sim-test.ts';
 
@@ -76,8 +77,8 @@ describe('scenario 9: the next attempt of the same peer', () => {
     await granted(sim, again);
     // The first frame of the new attempt reveals the gap, so the links reconnect.
     expect(again.grantedAt - again.askedAt).toBeLessThan(200);
-    expect(sim).toHaveWitnessed('a link was closed for a gap in its frames');
-    expect(sim).toHaveWitnessed('an entry was ended by not being named');
+    expect(goalsOf(sim)).toContain('a link was closed for a gap in its frames');
+    expect(goalsOf(sim)).toContain('an entry was ended by not being named');
   });
 });
 

@@ -80,7 +80,11 @@ describe('runSim() rejects', () => {
       { cold: 'yes' },
       'the "cold" option must be true or false, received "yes"',
     ],
-    ['an invalid checks option', { checks: 'yes' }, '"checks" option must be true or false, received "yes"'],
+    [
+      'an invalid checks option',
+      { checks: 'yes' },
+      '"checks" option must be true or false, received "yes"',
+    ],
     ['a string for goals', { goals: 'x' }, 'goals must be a list of strings, received "x"'],
     [
       'a peer option that the simulator manages',

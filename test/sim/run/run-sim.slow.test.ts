@@ -228,11 +228,12 @@ describe('goals', () => {
   });
 
   test('are listed in the report when they are reached', async () => {
-    const { witnessed } = await runSim({ goals: ['a claim was granted'] }, async (sim) => {
+    const { witnessed } = await runSim({ goals: ['granted'] }, async (sim) => {
       sim.sometimes('begun');
       await sim.node(0).peer.acquire('x');
+      sim.sometimes('granted');
     });
-    expect(witnessed).toEqual(expect.arrayContaining(['a claim was granted', 'begun']));
+    expect(witnessed).toEqual(['begun', 'granted']);
   });
 
   test('in the options must be reached, even if the scenario does not declare them', async () => {

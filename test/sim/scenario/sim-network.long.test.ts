@@ -4,6 +4,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
+import { goalsOf } from '../../support/goals/goals.ts';
+import { withRules } from '../../support/rule-checks/with-rules.ts';
+import { connect, listen } from '../../support/sim-channel.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
@@ -38,15 +41,15 @@ describe('sim.link()', () => {
   });
 
   test('drop() can drop one message of a type, and the link then closes on the gap', async () => {
-    const { effects, witnessed } = await runSim(shortLease, async (sim) => {
+    const { effects } = await runSim(withRules(shortLease), async (sim) => {
       const drop = sim.link('a', 'b').drop('commit').once();
       await using lock = await sim.node('a').peer.acquire('x');
       await sim.sleep(2_000);
       expect(drop.count).toBe(1);
       expect(lock.held).toBe(true);
+      expect(goalsOf(sim)).toContain('a link was closed for a gap in its frames');
     });
     expect(effects).toMatchObject({ 'messages lost': expect.any(Number) });
-    expect(witnessed).toContain('a link was closed for a gap in its frames');
   });
 
   test.each(['b', 'c'])('drops the commit to %s, whether it votes first or last', async (id) => {
@@ -128,8 +131,8 @@ describe('sim.partition()', () => {
 describe('channels between programs', () => {
   test('deliver messages in order, in both directions', async () => {
     await runSim({ network: 'jittery' }, async (sim) => {
-      void sim.node('b').run(({ listen }) => {
-        listen('sums', async (channel) => {
+      void sim.node('b').run(() => {
+        listen(sim, 'sums', async (channel) => {
           let sum = 0;
           for await (const message of channel) {
             sum += Number(message);
@@ -137,9 +140,9 @@ describe('channels between programs', () => {
           }
         });
       });
-      const sums = await sim.node('a').run(async ({ connect, sleep }) => {
+      const sums = await sim.node('a').run(async ({ sleep }) => {
         await sleep(10);
-        const channel = connect('b', 'sums');
+        const channel = connect(sim, 'b', 'sums');
         for (const value of [1, 2, 3]) channel.send(value);
         const seen = [await channel.receive(), await channel.receive(), await channel.receive()];
         channel.close();
@@ -151,10 +154,10 @@ describe('channels between programs', () => {
 
   test('close if the other end crashes, or if no program listens', async () => {
     await runSim({}, async (sim) => {
-      void sim.node('b').run(({ listen }) => listen('echo', () => {}));
-      const ends = sim.node('a').run(async ({ connect, sleep }) => {
+      void sim.node('b').run(() => listen(sim, 'echo', () => {}));
+      const ends = sim.node('a').run(async ({ sleep }) => {
         await sleep(10);
-        const channels = ['echo', 'nothing'].map((service) => connect('b', service));
+        const channels = ['echo', 'nothing'].map((service) => connect(sim, 'b', service));
         return await Promise.all(
           channels.map((channel) => channel.receive().catch(({ message }) => message)),
         );
@@ -222,13 +225,13 @@ describe('a hostile link', () => {
       async (sim) => {
         const sent = Array.from({ length: 300 }, (_, at) => at);
         const seen: unknown[] = [];
-        await sim.node('b').run(({ listen }) => {
-          listen('log', async (channel) => {
+        await sim.node('b').run(() => {
+          listen(sim, 'log', async (channel) => {
             for await (const message of channel) seen.push(message);
           });
         });
-        await sim.node('a').run(async ({ connect, sleep }) => {
-          const channel = connect('b', 'log');
+        await sim.node('a').run(async ({ sleep }) => {
+          const channel = connect(sim, 'b', 'log');
           for (const message of sent) {
             channel.send(message);
             await sleep(10);
@@ -246,14 +249,14 @@ describe('a channel that is still connecting', () => {
   test('discards its messages on close(), like a client that gives up', async () => {
     await runSim({}, async (sim) => {
       const seen: unknown[] = [];
-      await sim.node('b').run(({ listen }) => {
-        listen('log', async (channel) => {
+      await sim.node('b').run(() => {
+        listen(sim, 'log', async (channel) => {
           for await (const message of channel) seen.push(message);
           seen.push('closed');
         });
       });
-      await sim.node('a').run(({ connect }) => {
-        const channel = connect('b', 'log');
+      await sim.node('a').run(() => {
+        const channel = connect(sim, 'b', 'log');
         channel.send(1);
         channel.send(2);
         channel.close();
@@ -266,13 +269,13 @@ describe('a channel that is still connecting', () => {
 
   test('receives a message that the listener sends immediately', async () => {
     await runSim({ seeds: 20 }, async (sim) => {
-      await sim.node('b').run(({ listen }) => {
-        listen('greet', (channel) => {
+      await sim.node('b').run(() => {
+        listen(sim, 'greet', (channel) => {
           channel.send('hello');
           channel.close();
         });
       });
-      const greeting = sim.node('a').run(({ connect }) => connect('b', 'greet').receive());
+      const greeting = sim.node('a').run(() => connect(sim, 'b', 'greet').receive());
       expect(await greeting).toBe('hello');
     });
   });
@@ -294,8 +297,8 @@ test.each([
   ['rejects', () => Promise.reject(new Error('no'))],
 ])('a listener that %s fails the run, as its program would', async (_, listener) => {
   const run = runSim({}, async (sim) => {
-    await sim.node('a').run(({ listen }) => listen('log', listener));
-    await sim.node('b').run(({ connect }) => connect('a', 'log'));
+    await sim.node('a').run(() => listen(sim, 'log', listener));
+    await sim.node('b').run(() => connect(sim, 'a', 'log'));
     await sim.sleep(100);
   });
   await expect(run).rejects.toMatchObject({ name: 'SimFailure', source: 'node a' });

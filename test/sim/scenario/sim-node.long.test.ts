@@ -4,6 +4,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { runSim, type SimProcess, swarm } from '../../../src/sim/index.ts';
+import { connect, listen } from '../../support/sim-channel.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
@@ -309,18 +310,18 @@ test.each([
 ] as const)('a paused node that stops sends nothing. After %s(): %j', async (end, expected) => {
   await runSim({}, async (sim) => {
     const [a, b, seen] = [sim.node('a'), sim.node('b'), new Set<string>()];
-    await b.run(({ listen }) => {
-      listen('late', () => seen.add('dial'));
-      listen('early', async (channel) => {
+    await b.run(() => {
+      listen(sim, 'late', () => seen.add('dial'));
+      listen(sim, 'early', async (channel) => {
         for await (const _ of channel) seen.add('channel');
       });
     });
-    await a.run(async ({ connect, peer, request, signal }) => {
-      const channel = connect('b', 'early');
+    await a.run(async ({ peer, request, signal }) => {
+      const channel = connect(sim, 'b', 'early');
       await peer.acquire('x');
       signal.addEventListener('abort', () => {
         channel.send('bye');
-        connect('b', 'late');
+        connect(sim, 'b', 'late');
         void request(() => seen.add('request'));
       });
     });

@@ -38,7 +38,7 @@ describe('sim.at()', () => {
   });
 
   test('allows a crash between a grant and the delivery of its commit', async () => {
-    const { witnessed } = await runSim({ peer: { lease: 1_000 } }, async (sim) => {
+    const { grants } = await runSim({ peer: { lease: 1_000 } }, async (sim) => {
       void sim.node('a').peer.acquire('x');
       await sim.at('commit sent', { node: 'a' });
       sim.node('a').crash({ network: 'reset, tail lost' });
@@ -48,7 +48,7 @@ describe('sim.at()', () => {
       expect(sim.now - crashedAt).toBeGreaterThan(500);
       expect(next.held).toBe(true);
     });
-    expect(witnessed).toContain('a claim was granted');
+    expect(grants).toBe(2);
   });
 
   test('counts occurrences from the time of the call', async () => {

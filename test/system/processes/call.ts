@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AcquireOptions, Lock, LockMode } from '../../../src/peer/api/lock.ts';
 import type { Permit } from '../../../src/peer/api/semaphore.ts';
-import type { HistoryName } from '../../../src/sim/history/index.ts';
+import type { HistoryName } from '../../../src/sim/index.ts';
 import type { Hold } from '../../support/hold.ts';
 import { type Context, Holder } from './holder.ts';
 import { now } from './messages.ts';

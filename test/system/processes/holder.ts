@@ -8,7 +8,7 @@
 
 import assert from 'node:assert/strict';
 import type { Peer } from '../../../src/peer/api/peer.ts';
-import type { HistoryName } from '../../../src/sim/history/index.ts';
+import type { HistoryName } from '../../../src/sim/index.ts';
 import type { Stream } from '../../../src/sim/world/random.ts';
 import type { Hold } from '../../support/hold.ts';
 import { now, type Parent, type Setup } from './messages.ts';

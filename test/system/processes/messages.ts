@@ -1,7 +1,7 @@
 /** Messages between a child process and its parent. */
 
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
-import type { HistoryOperation } from '../../../src/sim/history/index.ts';
+import type { HistoryOperation } from '../../../src/sim/index.ts';
 import type { Loss, Span } from './losses.ts';
 
 /** The configuration that a child process receives at startup. */

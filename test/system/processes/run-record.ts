@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import Database from 'libsql';
-import { checkHistory, type HistoryOperation } from '../../../src/sim/history/index.ts';
+import { checkHistory } from '../../../src/sim/history/check-history.ts';
+import type { HistoryOperation } from '../../../src/sim/history/operation.ts';
 import { kinds } from './kinds.ts';
 import { describeLoss, excuseOf, heldThrough, type Span, type Timeline } from './losses.ts';
 import { type News, now } from './messages.ts';

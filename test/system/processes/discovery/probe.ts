@@ -10,7 +10,7 @@ import type { LeaderTerm } from '../../../../src/peer/api/election.ts';
 import type { Lock } from '../../../../src/peer/api/lock.ts';
 import type { Peer } from '../../../../src/peer/api/peer.ts';
 import type { PeerStatus } from '../../../../src/peer/api/status.ts';
-import type { HistoryOperation } from '../../../../src/sim/history/index.ts';
+import type { HistoryOperation } from '../../../../src/sim/index.ts';
 import { type Hold, holdOf } from '../../../support/hold.ts';
 import { now } from '../messages.ts';
 import { startMixedLoad } from './mixed-load.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lock, Peer } from 'lockmesh';
-import type { HistoryOperation } from '../../../../src/sim/history/index.ts';
+import type { HistoryOperation } from '../../../../src/sim/index.ts';
 import { now } from '../messages.ts';
 
 export type News =

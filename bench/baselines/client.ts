@@ -1,6 +1,7 @@
 /** A Redis-style client. It keeps one connection open, and reconnects if a response times out. */
 
-import type { SimChannel, SimProcess } from 'lockmesh/sim';
+import type { Sim, SimProcess } from '../../src/sim/index.ts';
+import { connect, type SimChannel } from '../../test/support/sim-channel.ts';
 
 export type Words = readonly string[];
 
@@ -11,10 +12,10 @@ export interface Client {
   insist(...command: Words): Promise<void>;
 }
 
-export function createClient({ connect, sleep }: SimProcess, onAnswer: () => void): Client {
+export function createClient(sim: Sim, { sleep }: SimProcess, onAnswer: () => void): Client {
   let channel: SimChannel | undefined;
   const ask: Client['ask'] = async (...command) => {
-    if (channel?.isClosed !== false) channel = connect('server', 'locks');
+    if (channel?.isClosed !== false) channel = connect(sim, 'server', 'locks');
     channel.send(command);
     const answer = await Promise.race([channel.receive(), sleep(300)]).catch(() => null);
     if (!Array.isArray(answer)) {

@@ -1,6 +1,6 @@
 /** The faults to inject. They depend only on the seed, so every approach faces the same ones. */
 
-import type { Sim, SimNode } from 'lockmesh/sim';
+import type { Sim, SimNode } from '../../src/sim/index.ts';
 import { leaseMs } from './ways.ts';
 
 /** Injects a fault on a node. Returns a function that clears the fault. */

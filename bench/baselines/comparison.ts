@@ -1,6 +1,7 @@
 /** Runs three workers against two locks, and counts failures using the simulator's true time. */
 
-import { runSim, type Sim, type SimOptions, type SimProcess } from 'lockmesh/sim';
+import { runSim, type Sim, type SimOptions, type SimProcess } from '../../src/sim/index.ts';
+import { listen } from '../../test/support/sim-channel.ts';
 import { createClient, type Words } from './client.ts';
 import { type Fault, repeat } from './faults.ts';
 import { type Held, leaseMs, type Way } from './ways.ts';
@@ -31,7 +32,7 @@ export async function measure(way: Way, fault: Fault, seeds: number): Promise<Fi
     const [x, y] = [new Ledger('x', figures), new Ledger('y', figures)];
     const work = async (process: SimProcess): Promise<never> => {
       const { id, random, sleep } = process;
-      const client = createClient(process, () => figures.messages++);
+      const client = createClient(sim, process, () => figures.messages++);
       for (;;) {
         await sleep(50 + 100 * random());
         const ledger = random() < 0.5 ? x : y;
@@ -50,7 +51,7 @@ export async function measure(way: Way, fault: Fault, seeds: number): Promise<Fi
     };
     sim.node('server').run((process) => {
       const answer = serve?.(process);
-      process.listen('locks', async (channel) => {
+      listen(sim, 'locks', async (channel) => {
         for await (const command of channel) {
           figures.messages += 1;
           channel.send(answer?.(command as Words));

@@ -1,7 +1,7 @@
 /** The locking approaches: small models of two conventional baselines, and lockmesh itself. */
 
-import { NoQuorumError } from 'lockmesh';
-import type { SimProcess } from 'lockmesh/sim';
+import { NoQuorumError } from '../../src/peer/index.ts';
+import type { SimProcess } from '../../src/sim/index.ts';
 import type { Client, Words } from './client.ts';
 
 /** The lockmesh lease, which is also the TTL of a key on the queue server. */

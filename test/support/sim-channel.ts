@@ -1,10 +1,10 @@
 /** Message channels between programs on different nodes, over the peers' simulated network. */
 
-import { describeValue } from '../../peer/api/words.ts';
-import type { Connection } from '../../peer/runtime/transport.ts';
-import { functionOf, throwInvalid } from '../input/argument-checks.ts';
-import type { RunState } from '../state/run-state.ts';
-import type { Process } from '../world/process.ts';
+import type { Connection } from '../../src/peer/runtime/transport.ts';
+import { runStateOfSim, type Sim } from '../../src/sim/scenario/sim.ts';
+import type { RunState } from '../../src/sim/state/run-state.ts';
+import { Process } from '../../src/sim/world/process.ts';
+import { currentRun } from '../../src/sim/world/run-context.ts';
 
 /** Returns the URL on which a node's program listens for `service`. */
 function urlOfService(node: string, service: string): string {
@@ -32,7 +32,6 @@ export class SimChannel implements AsyncIterable<unknown> {
   #state: 'connecting' | 'open' | 'closed';
   #reason = '';
 
-  /** @internal */
   constructor(
     runState: RunState,
     process: Process,
@@ -151,48 +150,35 @@ function parseMessage(bytes: Uint8Array): unknown {
   }
 }
 
-/** Opens a channel from a process to a service on a node. */
-export function connectTo(
-  runState: RunState,
-  process: Process,
-  { node, service }: { readonly node: string; readonly service: string },
-): SimChannel {
-  requireService('connect', service);
-  if (!runState.world.hosts.has(node)) {
-    const known = [...runState.world.hosts.keys()].join(', ');
-    throw new TypeError(
-      `Cannot connect: unknown node ${describeValue(node)}. Valid nodes: ${known}`,
-    );
-  }
+/** Opens a channel from the calling process to a service on a node. */
+export function connect(sim: Sim, node: string, service: string): SimChannel {
+  const { runState, process } = callerIn(sim);
   const transport = runState.world.network.transport(process, '', true);
   const connection = transport.dial(urlOfService(node, service));
   return new SimChannel(runState, process, { connection, isOpen: false });
 }
 
-interface ChannelListener {
-  readonly service: string;
-  readonly onChannel: (channel: SimChannel) => unknown;
-  readonly onError: (error: unknown) => void;
-}
-
-/** Accepts incoming channels for a service of a process. */
-export function listenOn(
-  runState: RunState,
-  process: Process,
-  { service, onChannel, onError }: ChannelListener,
+/** Accepts channels for a service of the calling process. An error in `onChannel` fails the run. */
+export function listen(
+  sim: Sim,
+  service: string,
+  onChannel: (channel: SimChannel) => unknown,
 ): void {
-  requireService('listen', service);
-  functionOf('listen', onChannel, 'the listener');
+  const { runState, process } = callerIn(sim);
   if (!process.isAlive) return;
   const url = urlOfService(process.name, service);
   void runState.world.network.transport(process, url, true).listen((connection) => {
     const channel = new SimChannel(runState, process, { connection, isOpen: true });
     runState.world.kernel.noteMicrotasks();
-    new Promise((resolve) => resolve(onChannel(channel))).catch(onError);
+    new Promise((resolve) => resolve(onChannel(channel))).catch((error) => {
+      if (process.isAlive) runState.fail(`node ${process.name}`, error);
+    });
   });
 }
 
-function requireService(act: string, service: unknown): void {
-  if (typeof service === 'string' && service !== '') return;
-  throwInvalid(act, 'the service must be a non-empty string', service);
+function callerIn(sim: Sim): { readonly runState: RunState; readonly process: Process } {
+  const runState = runStateOfSim.get(sim);
+  const process = currentRun()?.clock;
+  if (runState !== undefined && process instanceof Process) return { runState, process };
+  throw new Error('Only a program can use channels');
 }
