@@ -44,7 +44,7 @@ test('unresponsive and unreachable peers are listed without a report', async () 
 });
 
 test('both sides of a refusal name the option that differs', async () => {
-  // Like a version 2 peer, this peer cannot adopt different options.
+  // With unique IDs, this peer cannot adopt different options.
   const { world, a } = await observedMesh(['a'], {}, { hasUniqueIds: true });
   const m = await openPeer(world, {
     ...voterOptions('m', ['a']),
