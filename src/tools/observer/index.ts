@@ -6,5 +6,41 @@
 
 export { createObserver } from './create-observer.ts';
 export { observePeer } from './observe-peer.ts';
-export * from './observer.ts';
-export type * from './report.ts';
+export {
+  type DiscoverObserverOptions,
+  type JobsOptions,
+  type LocksOptions,
+  type MeshView,
+  type Observer,
+  ObserverError,
+  type ObserverErrorCode,
+  type ObserverErrorDetails,
+  type ObserverOptions,
+  type PeerView,
+  type ReportOptions,
+} from './observer.ts';
+export type {
+  ClockReport,
+  EventReport,
+  FaultCode,
+  FaultFacts,
+  HolderReport,
+  JobReport,
+  JobsReport,
+  LinkReport,
+  LockoutReport,
+  LockReport,
+  LocksReport,
+  MeshReport,
+  MeshSettings,
+  PeerCounts,
+  PeerEntry,
+  PeerReport,
+  PeerVersions,
+  PlannedJob,
+  ProbeReport,
+  RefusalReport,
+  StallReport,
+  StealReport,
+  WaiterReport,
+} from './report.ts';
