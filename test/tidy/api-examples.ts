@@ -24,7 +24,7 @@ export const needsNoExample: RegExp = new RegExp(
 );
 
 /**
- * The functions of a module and the methods of its types, unless deprecated, hidden or internal.
+ * The functions of a module and the methods of its types, unless hidden or internal.
  */
 export function callsOf({ checker, exports }: PublicModule): readonly Call[] {
   const isCallable = (symbol: ts.Symbol): boolean =>
@@ -46,7 +46,7 @@ export function callsOf({ checker, exports }: PublicModule): readonly Call[] {
 function shownDeclarations(symbol: ts.Symbol): readonly ts.Declaration[] {
   return (symbol.declarations ?? []).filter((declaration) => {
     const tags = ts.getJSDocTags(declaration).map(({ tagName }) => tagName.text);
-    return !tags.some((tag) => ['deprecated', 'hidden', 'internal'].includes(tag));
+    return !tags.some((tag) => ['hidden', 'internal'].includes(tag));
   });
 }
 
