@@ -69,6 +69,6 @@ function failureOf({
     return refused(`Set --tls-cert-file and --tls-key-file to ${clientCertificate}.`);
   }
   if (fault === 'tls') return refused('Check --tls-ca-file, --tls-cert-file and --tls-key-file.');
-  const isRefused = code === 'too-old' || code === 'version' || code === 'busy';
+  const isRefused = code === 'version' || code === 'busy';
   return new Failure(isRefused ? 'refused' : 'unreachable', what, `${fix}.`);
 }

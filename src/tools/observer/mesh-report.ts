@@ -47,10 +47,8 @@ export async function reportMesh(client: QueryClient, probe: boolean): Promise<M
 async function queryPeer({ ask, parts }: QueryClient, id: string): Promise<PeerResponse> {
   const own = await ask(id, { type: 'own' }, isPeerReport);
   if (own === null) {
-    const { driver } = parts.core;
-    if (driver.links.toReporter(peerId(id))) return missingResponse('silent');
-    const isLinked = driver.linkStatus().some(({ peer, state }) => peer === id && state === 'up');
-    return missingResponse(isLinked ? 'too-old' : 'unreachable');
+    const isLinked = parts.core.driver.links.toReporter(peerId(id)) !== undefined;
+    return missingResponse(isLinked ? 'silent' : 'unreachable');
   }
   // Measure the clock offset with a second query. The first round trip includes the time that the
   // peer takes to build its report, and possibly to load the observer code.

@@ -43,7 +43,7 @@ export interface OwnSchedules {
   readonly saved: readonly string[];
   /** The most urgent saved runs. */
   readonly runs: readonly ListedRun[];
-  /** All schedules, even those with a record. Absent before 0.6.0, or if there are too many. */
+  /** All schedules, even those with a record. Absent if there are too many. */
   readonly registered?: readonly Registration[] | undefined;
 }
 

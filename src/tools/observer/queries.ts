@@ -65,7 +65,7 @@ export type Query =
   | {
       readonly type: 'locked';
       readonly names: readonly string[];
-      /** The `token` argument of `hasLock` for each name. Older voters ignore this field. */
+      /** The `token` argument of `hasLock` for each name. */
       readonly tokens?: readonly (number | null)[] | undefined;
     };
 

@@ -1,8 +1,8 @@
 /**
  * Reports each semaphore as a single lock. First, the peers with claims on names like `text#7` list
  * the semaphores that they use. Each of those peers then reports its own holders and waiters for
- * all the listed semaphores. A peer that runs an older version or is unresponsive does not report,
- * so its claims are taken from the voters' queues instead.
+ * all the listed semaphores. An unresponsive peer does not report, so its claims are taken from
+ * the voters' queues instead.
  */
 
 import { clockShiftOf } from './channel.ts';

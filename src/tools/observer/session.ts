@@ -15,7 +15,6 @@ const fixByCode: Readonly<Record<ObserverErrorCode, string>> = {
   unreachable: 'Check the URL, or query a different voter',
   secret: 'Use the same secret as the peers',
   'other-service': 'Use the URL of a voter',
-  'too-old': 'Upgrade that peer, or query a different voter',
   version: 'Use the same lockmesh version as the peers',
   busy: 'Try again later, or query a different voter',
   timeout: 'Increase the timeout, or query a different voter',
@@ -126,12 +125,7 @@ export class Session {
 
   async #shakeHands(): Promise<ObserverError | null> {
     try {
-      if ((await this.#dial.greet()).role !== 'reporter') {
-        return this.error(
-          'too-old',
-          `${this.peer} runs a lockmesh version that does not support observers`,
-        );
-      }
+      await this.#dial.greet();
       await this.#dial.prove();
       return null;
     } catch (error) {

@@ -151,7 +151,7 @@ export class Survey {
     this.#sessions.set(address, session);
     const own = (await session.open()) ?? (await session.ask({ type: 'own' }, isPeerReport));
     if (!(own instanceof ObserverError) || session.isClosed) return own;
-    // An older peer sends an observer its own report only as part of a mesh report.
+    // A busy peer declines `own` sooner than a mesh query, whose report includes its own.
     const waitMs = peerWaitMsFor(this.#setup.timeoutMs);
     const mesh = await session.ask({ type: 'mesh', probe: false, waitMs }, isMeshReport);
     if (mesh instanceof ObserverError) return mesh;

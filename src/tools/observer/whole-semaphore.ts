@@ -1,7 +1,4 @@
-/**
- * Merges partial reports on a semaphore into one lock report. The CLI also uses this for responses
- * from older peers, which list each permit separately.
- */
+/** Merges partial reports on a semaphore into one lock report. */
 
 import type { OwnPermits } from './own-permits.ts';
 import { parsePermitName } from './permit-names.ts';

@@ -66,7 +66,7 @@ export function addressResultsOf(
   return queried.map(({ address, answer }): AddressResult => {
     if (!('status' in answer)) {
       const detail = answer.facts?.detail ?? 'no status report was received';
-      const cause = answer.fault ?? (answer.code === 'too-old' ? 'mesh' : answer.code);
+      const cause = answer.fault ?? answer.code;
       return { kind: troubleOf(answer), address, id: answer.peer, detail, cause };
     }
     const { status } = answer;
@@ -107,7 +107,6 @@ function hasSource({ discovery }: PeerStatus, source: string): boolean {
 
 function troubleOf({ code, fault }: ObserverError): Trouble {
   if (code === 'secret' || code === 'version') return code;
-  if (code === 'too-old') return 'fixed-voters';
   if (fault === 'tls') return 'certificate';
   return fault === 'connection-refused' ? 'refuses' : 'silent';
 }
@@ -143,10 +142,7 @@ const mismatches = {
   secret: ['secret', 'does not use the same secret as this command'],
   certificate: ['certificate', 'failed the TLS handshake'],
   version: ['version', 'uses a protocol version that is incompatible with this command'],
-  'fixed-voters': [
-    'fixed-voters',
-    'uses fixed voters, or a lockmesh version that does not support discovery',
-  ],
+  'fixed-voters': ['fixed-voters', 'uses fixed voters'],
   'other-mesh': ['options', 'belongs to a different service'],
 } as const;
 

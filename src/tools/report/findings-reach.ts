@@ -27,8 +27,8 @@ export function lockoutsOf(report: MeshReport, listing?: Listing): readonly Lock
     ...(listing?.results.map(({ address }) => address) ?? []),
     ...quorate.flatMap(({ isVoter, list }) => (isVoter ? list : [])),
   ]);
-  // Older peers report no lockouts, so also use each peer's own report. The time during which the
-  // whole mesh was down does not count.
+  // A peer that reaches no other peer is in no list of lockouts, so also use its own report. The
+  // time during which the whole mesh was down does not count.
   const grantingMs = Math.max(0, ...quorate.map((peer) => unchangedMs(peer.report)));
   const own = peers.filter(seeksQuorum).map(({ address, id, report: its }) => {
     return { peer: id, address: address ?? '', ms: Math.min(grantingMs, unchangedMs(its)) };

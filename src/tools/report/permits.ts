@@ -5,8 +5,8 @@ import type { LockReport, LocksReport } from '../observer/report.ts';
 import { joinParts, partOfPermits } from '../observer/whole-semaphore.ts';
 
 /**
- * Merges the permits that older peers list separately. Each semaphore takes the position of its
- * first permit.
+ * Merges the permits that a report lists separately, as it does if a query names one permit, or
+ * beyond the maximum number of semaphores. Each semaphore takes the position of its first permit.
  */
 export function joinPermits(locks: readonly LockReport[]): LockReport[] {
   const sizes = new Map<string, number>();

@@ -6,6 +6,7 @@ import { observerMark } from '../../../src/peer/connections/observer-gate.ts';
 import { makeProofs, transcript } from '../../../src/peer/handshake/authentication.ts';
 import { encodeEnvelope, parseEnvelope } from '../../../src/peer/handshake/handshake-messages.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
+import { Survey } from '../../../src/tools/observer/survey.ts';
 import { urlOf } from '../../support/manual-network.ts';
 import { observedMesh, observerIn } from '../../support/observed-mesh.ts';
 import { errorOf, warningsOf } from '../../support/waiting.ts';
@@ -52,6 +53,17 @@ test('excess queries are first delayed, and then declined', async () => {
   expect(onAnswer).toHaveBeenCalledTimes(50);
   await world.advance(2_000);
   expect([onAnswer.mock.calls.length, onError.mock.calls.length]).toEqual([175, 25]);
+});
+
+test('a survey gets the report of a peer that is delaying queries', async () => {
+  const { world, a } = await observedMesh(['a']);
+  for (let call = 0; call < 130; call++) void observePeer(a).locks();
+  await world.settle();
+  const list = async () => ({ list: [new URL(urlOf('a')).host] });
+  const source = { name: 'the list', scheme: 'ws', list } as const;
+  const survey = new Survey({ source, runtime: world.runtime('x'), secrets: [], timeoutMs: 5_000 });
+  const results = await world.run(survey.queryAll(), 2_000);
+  expect(results).toMatchObject([{ answer: { status: { id: 'a' } } }]);
 });
 
 test('a large response sends one part at a time, and waits for its acknowledgment', async () => {

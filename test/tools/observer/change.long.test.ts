@@ -8,7 +8,6 @@ import { doctor } from '../../../src/tools/cli/doctor.ts';
 import { status } from '../../../src/tools/cli/status.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
-import { isPeerReport } from '../../../src/tools/observer/report-shapes.ts';
 import { listQueues } from '../../../src/tools/observer/voter-queues.ts';
 import { History } from '../../../src/tools/page/history.ts';
 import { describeMesh } from '../../../src/tools/page/overview.ts';
@@ -198,16 +197,4 @@ test('with replicas, only the voters of a name list it', async () => {
   const listed = peers.flatMap((peer) => listQueues(partsOf(peer), selection).queues);
   expect(listed).toHaveLength(3 * names.length);
   expect(await answered(world, observer.locks({ limit: 5 }))).toMatchObject({ total: 12 });
-});
-
-test('the report of an older peer gets defaults for its missing fields', async () => {
-  const { a } = await observedMesh(['a']);
-  const report = JSON.parse(JSON.stringify(observePeer(a).own()));
-  delete report.status.epoch;
-  delete report.status.discovery;
-  delete report.status.change;
-  delete report.status.lease;
-  delete report.status.rollout;
-  const added = { epoch: 0, change: null, discovery: null, lease: 0, rollout: null };
-  expect(isPeerReport(report) && report.status).toMatchObject(added);
 });

@@ -25,14 +25,17 @@ test('a clock that is ahead is measured, and its times are converted', async () 
   const world = new World();
   const a = await openPeer(world, voterOptions('a', ids), observable);
   const b = await openPeer(world, voterOptions('b', ids), { ...observable, wallOffsetMs: 30_000 });
-  await openPeer(world, voterOptions('c', ids));
+  await openPeer(world, voterOptions('c', ids), observable);
   await world.run(b.acquire('x'));
   const view = observePeer(a);
   const { at, peers } = await answered(world, view.report());
   const ahead = { clockOffsetMs: 30_000, report: { startedAt: at } };
-  expect(peers).toMatchObject([{ clockOffsetMs: 0 }, ahead, { missing: 'too-old' }]);
+  expect(peers).toMatchObject([{ clockOffsetMs: 0 }, ahead, { clockOffsetMs: 0 }]);
   expect((await world.run(view.locks())).locks[0]?.holders[0]?.since).toBe(at);
-  expect(await world.run(view.clocks())).toMatchObject([{ peer: 'b', clockOffsetMs: 30_000 }]);
+  expect(await world.run(view.clocks())).toMatchObject([
+    { peer: 'b', clockOffsetMs: 30_000 },
+    { peer: 'c', clockOffsetMs: 0 },
+  ]);
 });
 
 test('unresponsive and unreachable peers are listed without a report', async () => {

@@ -121,3 +121,12 @@ test('1,000 semaphores with long names are all described', async () => {
     new Set(['b (1 of 2 permits)']),
   );
 });
+
+test('a semaphore beyond the 1,000 that a report merges still becomes one row', async () => {
+  const { world, observer, a } = await observedMesh(['a']);
+  for (let at = 0; at <= 1_000; at += 1) ask(a.semaphore(`s${at}`, 2), 2);
+  await world.settle();
+  const report = await answered(world, observer.locks({ limit: 10_000, semaphores }));
+  expect(report.locks).toHaveLength(1_002);
+  expect(lockRows(report)).toHaveLength(1_001);
+});

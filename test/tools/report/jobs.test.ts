@@ -60,7 +60,7 @@ test('only the internal locks of lockmesh have a described purpose', () => {
   }
 });
 
-test('a lock that is kept for older peers is explained, and is not shown as active', async () => {
+test('a remembered lock is explained, and is not shown as active', async () => {
   const { world, view, peer } = await stoppedJobs();
   await world.run(peer.acquire('report@1'));
   const [report, locks] = await world.run(Promise.all([view.report(), view.locks()]));
@@ -68,11 +68,7 @@ test('a lock that is kept for older peers is explained, and is not shown as acti
     return { ...row, holders: row.holders.map((it) => ({ ...it, kind: 'remembered' as const })) };
   });
   expect(rows.map((row) => [isActive(row), explainLock(row, report, locks).why])).toEqual([
-    [
-      false,
-      'local has finished this run. It keeps the lock so that peers on older ' +
-        'lockmesh versions do not repeat the run.',
-    ],
+    [false, 'local has finished this run. It keeps the lock so that the run is not repeated.'],
   ]);
 });
 

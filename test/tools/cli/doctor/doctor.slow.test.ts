@@ -220,8 +220,8 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   });
 
   test.for([
-    [1, 'Upgrade lockmesh on c.'],
-    [4, 'Upgrade lockmesh on a and b'],
+    [2, 'Upgrade lockmesh on c to 0.7.2 first.'],
+    [5, 'Upgrade lockmesh on a and b one minor release at a time, or roll back'],
   ] as const)('finds a voter that speaks only protocol %d', async ([version, mend], { mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { library: mesh.libraryOfProtocol(version) });
