@@ -31,8 +31,6 @@ const kindsByError: Readonly<Record<string, readonly string[]>> = {
   TimeoutError: ['signal'],
 };
 
-const allKinds = Object.entries(kinds);
-
 export class Application {
   readonly #context: Context;
   readonly #expectedErrors = new Set(expectedErrors);
@@ -41,6 +39,7 @@ export class Application {
   readonly #callers: Promise<unknown>[] = [];
   #tasks: ScheduledTask[] = [];
   #unwatchStalls: (() => void) | undefined;
+  #kinds = Object.entries(kinds);
   #isWorking = false;
   #isClosing = false;
 
@@ -91,7 +90,8 @@ export class Application {
   }
 
   /** Starts callers that mix the kinds of call, and one caller for each home lock. */
-  work(callers: number): void {
+  work(callers: number, without: readonly string[] = []): void {
+    this.#kinds = Object.entries(kinds).filter(([kind]) => !without.includes(kind));
     const { parent, peer, setup } = this.#context;
     this.#isWorking = true;
     // An idle process has no such timer, because benchmarks measure its processor time.
@@ -293,7 +293,7 @@ export class Application {
   }
 
   async #call(): Promise<void> {
-    const [kind, run] = this.#context.random.pick(allKinds);
+    const [kind, run] = this.#context.random.pick(this.#kinds);
     const call = new Call(this.#context);
     try {
       await run(call, this.#context);

@@ -26,7 +26,7 @@ async function move(mesh: Mesh): Promise<void> {
   const [a, b] = [mesh.accessTo('a').url, mesh.accessTo('b').url];
   const options = { voters: { a, b, c: await mesh.add('c') } };
   const restart = async (id: string): Promise<void> => {
-    await mesh.close(id);
+    await mesh.close(id, mesh.lease);
     await mesh.start(id, { options });
     await mesh.tell(id, 'work', callers);
     await mesh.converge();
