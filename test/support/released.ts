@@ -39,7 +39,6 @@ const linesMax = 40;
 /** A program that has not ended by then is killed. */
 const runMsMax = 100_000;
 
-export const compilerFile: string = join(projectRoot(), 'node_modules/typescript/bin/tsc');
 export const runnerFile: string = join(projectRoot(), 'node_modules/vitest/vitest.mjs');
 
 /** Runs a program to its end. @throws {Error} with what it printed, unless it ends with 0 */

@@ -10,8 +10,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import ts from 'typescript';
 import { projectRoot } from '../../support/project-root.ts';
-import { compilerFile, lastRelease, run, unpack } from '../../support/released.ts';
+import { lastRelease, unpack } from '../../support/released.ts';
 import { readFlags, runCases } from '../../support/run-cases.ts';
 import {
   compile,
@@ -86,18 +87,33 @@ async function requirePassing(folder: string, tests: readonly string[]): Promise
   assert(failed.length === 0, 'Review the differences above');
 }
 
-/** Omits examples/libraries, which needs packages that the project does not install. */
-async function requireExampleTypes(folder: string): Promise<void> {
-  const include = ['examples/*.ts', 'examples/monitoring'];
-  write(folder, 'examples.json', JSON.stringify({ extends: './tsconfig.json', include }));
-  await run(process.execPath, [compilerFile, '--noEmit', '-p', 'examples.json'], folder);
+/** The project does not install the packages that examples/libraries imports, so they are `any`. */
+function requireExampleTypes(folder: string): void {
+  const config = {
+    extends: './tsconfig.json',
+    compilerOptions: {
+      isolatedDeclarations: false,
+      noImplicitAny: false,
+      useUnknownInCatchVariables: false,
+    },
+    include: ['examples/*.ts', 'examples/libraries', 'examples/monitoring'],
+    exclude: [],
+  };
+  const { fileNames, options } = ts.parseJsonConfigFileContent(config, ts.sys, folder);
+  assert(fileNames.length > 0, 'The release has no examples');
+  const host = ts.createCompilerHost(options);
+  const errors = ts
+    .getPreEmitDiagnostics(ts.createProgram(fileNames, options, host))
+    .map((diagnostic) => ts.formatDiagnostic(diagnostic, host))
+    .filter((error) => !/examples\/libraries\/.* Cannot find module '@/.test(error));
+  assert.deepEqual(errors, []);
 }
 
 await runCases(
   {
     'its programs compile and run': async () => {
       const folder = await prepare();
-      await requireExampleTypes(folder);
+      requireExampleTypes(folder);
       await requirePassing(folder, programTests);
     },
     'its tests for locks, jobs and elections pass': async () => {
