@@ -1,6 +1,6 @@
 /**
- * Small fleets in which the only vote moves between the last release and the current code, or in which
- * either version bootstraps the mesh.
+ * Small fleets in which the only vote moves between the last release and the current code, or in
+ * which either version bootstraps the mesh.
  */
 
 import assert from 'node:assert/strict';

@@ -1,8 +1,8 @@
 /**
  * Tests voter selection, voting and job startup together. A service on three hosts, with the
- * default timeouts, is upgraded from the last release, and loses the link between two hosts. An instance
- * is then killed while it waits for a lock, and restarts. Finally, the link is repaired and the
- * service is rolled back.
+ * default timeouts, is upgraded from the last release, and loses the link between two hosts. An
+ * instance is then killed while it waits for a lock, and restarts. Finally, the link is repaired
+ * and the service is rolled back.
  *
  * No locks may overlap, no token may decrease, and no run may repeat. While all instances run the
  * current version, each due run must start or be reported.

@@ -1,4 +1,4 @@
-/** Kills processes in a discovery directory that current peers share with peers of the last release. */
+/** Kills processes in a discovery directory that is shared with the last release. */
 
 import assert from 'node:assert/strict';
 import { type Holder, Machine, settled } from '../../support/machine/machine.ts';

@@ -1,4 +1,4 @@
-/** Unlisted peers beside the last release. The mock Kubernetes API calls `syncBuiltinESMExports`. */
+/** Unlisted peers beside the last release. The mock API calls `syncBuiltinESMExports`. */
 
 import { rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -21,7 +21,7 @@ beforeAll(async () => {
   return () => rmSync(folder, { recursive: true });
 });
 
-test('an unlisted voter hands off its vote to pods that run the last release, and votes again once listed', async () => {
+test('an unlisted voter hands off its vote to old pods, and votes again once listed', async () => {
   const [port = 0] = await freePorts(1);
   const listing = (...listed: string[]) => pods(...listed.map((host) => pod(host, { port })));
   const three = hosts.slice(0, 3);
@@ -55,7 +55,7 @@ test('an unlisted voter hands off its vote to pods that run the last release, an
   expect(locks.map(({ held }) => held)).toEqual([true, true, true]);
 });
 
-test('voters that run the last release give a peer that was never listed a vote only as a last resort', async () => {
+test('old voters give a peer that was never listed a vote only as a last resort', async () => {
   const [port = 0] = await freePorts(1);
   const discover = () => hosts.slice(0, 2).map((host) => `${host}:${port}`);
   const options = { discover, discoveryDelay: 1_000, lease: 4_000, secret };

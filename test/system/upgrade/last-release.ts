@@ -1,9 +1,9 @@
 /**
  * `npm run test:last-release` runs tests of the last release against the current code.
  *
- * The programs in its README, manual and shipped examples must compile and run. Its tests for locks,
- * jobs and elections import internal modules, so a failure there can be a regression, an accepted
- * change or just a refactoring. Review each one before a release.
+ * The programs in its README, manual and shipped examples must compile and run. Its tests for
+ * locks, jobs and elections import internal modules, so a failure there can be a regression, an
+ * accepted change or just a refactoring. Review each one before a release.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,7 @@
 /**
- * Peers of the last release and of this version schedule the same new jobs at the same moment, as when a
- * notification announces new customers. Both record each job's expected first run (rule 15.34).
+ * Peers of the last release and of this version schedule the same new jobs at the same moment, as
+ * when a notification announces new customers. Both record each job's expected first run (rule
+ * 15.34).
  */
 
 import assert from 'node:assert/strict';

@@ -68,7 +68,7 @@ export function requireNoBootstrap({ entry: library }: BuiltRelease): Promise<vo
   });
 }
 
-/** Two of three voters restart with a shorter lease, which ends long before the old lock expires. */
+/** Two voters restart with a shorter lease, which ends well before the old lock expires. */
 export function requireNoRecovery({ entry: library }: BuiltRelease): Promise<void> {
   return withMesh('abc', async (mesh) => {
     const options = { lease: 10 * lease };
