@@ -114,6 +114,7 @@ function isShown(declaration: ts.Declaration): boolean {
   if (ts.isTypeParameterDeclaration(declaration) || ts.isConstructorDeclaration(declaration)) {
     return false;
   }
+  if (ts.getJSDocTags(declaration).some(({ tagName }) => tagName.text === 'internal')) return false;
   const name = ts.getNameOfDeclaration(declaration);
   if (name !== undefined && ts.isPrivateIdentifier(name)) return false;
   return (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) === 0;
