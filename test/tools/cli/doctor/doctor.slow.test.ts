@@ -220,12 +220,12 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   });
 
   test.for([
-    [2, 'Upgrade lockmesh on c to 0.7.2 first.'],
-    [5, 'Upgrade lockmesh on a and b one minor release at a time, or roll back'],
-  ] as const)('finds a voter that speaks only protocol %d', async ([version, mend], { mesh }) => {
+    [2, 'mend', 'Upgrade lockmesh on c to 0.7.2 first.'],
+    [5, 'what', 'is too old. Upgrade all old instances to lockmesh 0.7.2 first'],
+  ] as const)('finds a voter that has only protocol %d', async ([version, key, text], { mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { library: mesh.libraryOfProtocol(version) });
-    await mesh.finds(['✕ version c', 'mend', mend]);
+    await mesh.finds(['✕ version c', key, text]);
     await mesh.restart('c');
     await mesh.finds();
   });
