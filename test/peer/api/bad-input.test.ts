@@ -410,13 +410,14 @@ testRejected(
     return Reflect.apply(semaphore.request, semaphore, args);
   },
   [
-    ...withMore([noMode, ...ofPermit([...badTryOptions, ...badTimeouts])], noop),
-    [[], 'the last argument must be a function, received undefined'],
-    [[{}, 'y'], 'the last argument must be a function, received "y"'],
+    ...[noMode, ...ofPermit([...badTryOptions, ...badTimeouts])].map(([args, why]): Row => {
+      return [[noop, ...args], why];
+    }),
+    [[], 'the first argument must be a function'],
+    [[{ timeout: 50 }, noop], 'as in request(callback, options), received an object'],
     [[noop, { timout: 1 }], 'unknown option "timout"'],
-    [[undefined, {}], '"work" argument must be a function, received undefined'],
     [[noop, 5_000], 'received 5000'],
-    [[{ ifAvailable: true }, noop], 'unknown option "ifAvailable"'],
+    [[noop, { ifAvailable: true }], 'unknown option "ifAvailable"'],
   ],
 );
 

@@ -293,16 +293,10 @@ test('with replicas, tryAcquire() without any quorum waits for at most two timeo
   expect(await world.run(tried, 4_050)).toMatchObject({ code: 'ERR_NO_QUORUM' });
 });
 
-test('request() takes its options after the callback, and rejects the other order', async () => {
+test('request() takes its options after the callback', async () => {
   const { world, peer } = await onePeer();
   const pool = peer.semaphore('pool', 1);
   const work = () => 'ran';
-  const swapped = await errorOf(pool.request({ timeout: 50 } as never, work as never));
-  expect(swapped).toBeInstanceOf(TypeError);
-  expect(swapped.message).toBe(
-    'Cannot acquire a permit: the first argument must be a function, as in ' +
-      'request(callback, options), received an object',
-  );
   expect(await world.run(pool.request(work, { timeout: 50 }))).toBe('ran');
   await world.run(pool.acquire());
   const late = errorOf(pool.request(work, { timeout: 50 }));
