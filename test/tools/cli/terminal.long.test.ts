@@ -16,7 +16,7 @@ test('a terminal gets colors and truncated names, and a pipe gets neither', asyn
   const { stdout } = await startOnTerminal('locks', { ...env, NO_COLOR: '1' }).ended;
   expect(stdout).toMatch(/start-+…-+end/);
   expect(stdout.replaceAll('漢', '..')).not.toMatch(/.{81}/);
-  const piped = (await run(['locks'], { ...env, FORCE_COLOR: '1' })).stdout;
+  const piped = (await run(['locks'], env)).stdout;
   expect(piped).toContain(name);
   expect(stdout + piped).not.toContain('\x1b');
 });

@@ -3,9 +3,10 @@
  * of a terminal. The output is plain text if stdout is not a terminal.
  */
 
-import { isScreen, printJson, type Style, styled } from '../output.ts';
+import { styleText } from 'node:util';
+import { isScreen, printJson } from '../output.ts';
 
-const colors: Readonly<Record<string, Style>> = {
+const colors: Readonly<Record<string, Parameters<typeof styleText>[0]>> = {
   a: 'cyan',
   b: 'yellow',
   c: 'magenta',
@@ -26,18 +27,18 @@ export function switchToJson(): void {
 }
 
 export function title(text: string): void {
-  print(`\n${styled('bold', text)}\n`);
+  print(`\n${styleText('bold', text)}\n`);
 }
 
 export function chapter(text: string): void {
-  print(`\n${styled('bold', text)}`);
+  print(`\n${styleText('bold', text)}`);
 }
 
 /** Prints one event, with the elapsed time and its source. */
 export function say(who: string, text: string): void {
   if (isJson) return printJson({ at: Date.now(), who, text });
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(2).padStart(6);
-  print(`${styled('dim', `${seconds} s`)}  ${label(who)} ${text}`);
+  print(`${styleText('dim', `${seconds} s`)}  ${label(who)} ${text}`);
 }
 
 /** Replaces the live status line, at most every 40 ms. Does nothing unless on a terminal. */
@@ -55,16 +56,16 @@ export function table(rows: readonly (readonly (string | number)[])[]): void {
   );
   for (const [index, row] of rows.entries()) {
     const line = row.map((cell, column) => aligned(cell, widths[column] ?? 0)).join('   ');
-    print(`          ${index === 0 ? styled('dim', line) : line}`);
+    print(`          ${index === 0 ? styleText('dim', line) : line}`);
   }
 }
 
 export function good(text: string): string {
-  return isJson ? text : styled('green', text);
+  return isJson ? text : styleText('green', text);
 }
 
 export function bad(text: string): string {
-  return isJson ? text : styled('red', text);
+  return isJson ? text : styleText('red', text);
 }
 
 function aligned(cell: string | number, width: number): string {
@@ -78,5 +79,5 @@ function print(line: string): void {
 }
 
 function label(who: string): string {
-  return styled(colors[who] ?? 'bold', who.padEnd(9));
+  return styleText(colors[who] ?? 'bold', who.padEnd(9));
 }
