@@ -187,16 +187,12 @@ describe('Node', () => {
     expect(lastSentTo(wakeUntil(node, 315), 'b')).toMatchObject({ type: 'prepare', round });
   });
 
-  test('keeps a lock if a repeated vote lists a round whose end has been forgotten', () => {
-    const { node, hear } = meshOfThree({ ...defaultLimits, endingsMax: 1 });
-    const [one, two] = [roundNumber(1), roundNumber(2)];
-    const after = [roundId(peerId('b'), incarnation(1), one)];
+  test('keeps a lock if a repeated vote lists a round that an earlier vote showed as ended', () => {
+    const { node, hear } = meshOfThree();
+    const after = [roundId(peerId('b'), incarnation(1), roundNumber(1))];
     node.step(acquire(1, 'x'), at(10));
     expect(types(hear('c', [{ ...voteFor(node), after }]))).not.toContain('granted');
-    expect(types(hear('b', [{ type: 'release', round: one, token: stamp(1) }]))).toContain(
-      'granted',
-    );
-    hear('b', [{ type: 'abort', round: two }]);
+    expect(types(hear('c', [{ ...voteFor(node), floor: stamp(1) }]))).toContain('granted');
     expect(types(hear('c', [{ ...voteFor(node), after, floor: stamp(1) }]))).not.toContain('lost');
     expect(node.holds(claimId(1), at(20))).toBe(true);
   });

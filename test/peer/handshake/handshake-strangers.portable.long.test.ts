@@ -119,11 +119,10 @@ describe('an unauthenticated client', () => {
     });
   });
 
-  test('that responds without a common version is refused by the dialer', () => {
-    const later = { versions: { min: 2, max: 3 } };
-    const near = new DialerHandshake(options('a'), b);
-    const step = replay(near, meet(later, later).fromListener);
-    expect(step).toMatchObject({ state: 'refused', byUs: true, objection: { code: 'version' } });
+  test('that claims to be too old is refused for its secret, so that no voter gives way', () => {
+    const current = { versions: { min: 3, max: 4 } };
+    const { dialler } = meet(current, { versions: { min: 1, max: 2 }, secrets: ['wrong secret'] });
+    expect(dialler).toMatchObject({ authenticated: false, objection: { code: 'secret' } });
   });
 
   test('learns neither the mesh name nor the voter ids from the responses', () => {
