@@ -34,7 +34,7 @@ export const latencies: Readonly<
 });
 
 /** Maximum value of each field of a latency: one minute. */
-export const delayUsMax = 60_000_000;
+const delayUsMax = 60_000_000;
 
 /** The numeric fields of each kind of latency. */
 const latencyKeys: {

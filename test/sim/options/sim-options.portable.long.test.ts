@@ -103,7 +103,8 @@ describe('runSim() rejects', () => {
       'the selected fault kinds (disk, strobe) require a disk on every voter. ' +
         "Set disk: true on each voter, as in nodes: [{ id: 'a', disk: true }]",
     ],
-    ['a string for faults', { faults: 'many' }, 'plan must be an object, received "many"'],
+    ['a string for faults', { faults: 'many' }, 'created by swarm(), or be a stored plan'],
+    ["a swarm's options for faults", { faults: { for: 1_000 } }, 'created by swarm(), or be a'],
     ['a malformed replay token', { replay: 'seed 7' }, 'Copy the token from a failure report'],
     ['an old token for different options', { replay: 'sim1-00000000-1' }, 'different options'],
     [
@@ -130,7 +131,7 @@ describe('swarm() rejects', () => {
   test.each([
     [{ kinds: ['crush'] }, 'unknown fault kind "crush". Valid kinds: crash, disk, '],
     [{ for: -1 }, 'the "for" option must be a number of milliseconds'],
-    [{ since: 1 }, 'unknown option "since". Valid options: for, guests, kinds'],
+    [{ since: 1 }, 'unknown option "since". Valid options: for, kinds, requests, resets'],
   ])('%j', (options, message) => {
     expect(() => Reflect.apply(swarm, undefined, [options])).toThrow(message);
   });
