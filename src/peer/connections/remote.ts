@@ -14,7 +14,7 @@ import type { PeerIdentity } from '../handshake/handshake.ts';
 import type { RefusalCode } from '../handshake/handshake-messages.ts';
 import type { Refused } from '../handshake/handshake-refusals.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
-import type { Cause } from '../runtime/cause.ts';
+import type { Cause, FaultCode } from '../runtime/cause.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Connection } from '../runtime/transport.ts';
 import { type RedialReason, redialDelayMs } from './backoff.ts';
@@ -141,6 +141,11 @@ export class Remote {
   /** Whether the peer has a URL, and no dial has failed since startup or the last link. */
   get isFirstDial(): boolean {
     return this.address !== null && this.#failures === 0;
+  }
+
+  /** Why the peer is not linked, or `undefined` if it is linked or its first dial is pending. */
+  get fault(): FaultCode | undefined {
+    return this.#state.state === 'up' || this.isFirstDial ? undefined : this.#cause?.code;
   }
 
   /** When the next dial or timeout is due, or Infinity if there is none. */

@@ -21,6 +21,7 @@ function release(steps: number): Place {
 }
 
 const minute = 60_000;
+const oldSecret = { secret: 'an old secret' };
 const newSecret = { secret: 'a new secret' };
 
 /** One job on several peers. A world starts one second after a full minute. */
@@ -88,13 +89,13 @@ async function restart(world: World, peer: MeshPeer, options: PeerOptions): Prom
 }
 
 /** Voter a has a new secret, and waits while b and c form a quorum with the old one. */
-async function changingSecret(): Promise<{ world: World; a: MeshPeer; b: MeshPeer }> {
+async function changingSecret(options: PeerOptions = {}) {
   const world = new World();
-  const b = await openVoter(world, 'b', { secret: 'an old secret' });
-  await openVoter(world, 'c', { secret: 'an old secret' });
-  const a = await openVoter(world, 'a', newSecret);
+  const b = await openVoter(world, 'b', { ...options, ...oldSecret });
+  const c = await openVoter(world, 'c', { ...options, ...oldSecret });
+  const a = await openVoter(world, 'a', { ...options, ...newSecret });
   await world.run(b.ready(), 2 * lease);
-  return { world, a, b };
+  return { world, a, b, c };
 }
 
 const jobs: Cases = {
@@ -154,12 +155,69 @@ const jobs: Cases = {
   },
 
   'a refusing voter that is met with a quorum costs no run': async () => {
-    const { world, a, b } = await changingSecret();
+    const world = new World();
+    const b = await openVoter(world, 'b', {});
+    await openVoter(world, 'c', {});
+    await world.run(b.ready(), 2 * lease);
+    const a = await openVoter(world, 'a', {}, release(-2));
     const job = new Job();
     job.scheduleOn(b);
     await advanceTo(world, 2 * minute + 1_000);
     deepStrictEqual(job.runs, ['1', '2']);
     equal(await isReady(world, a), false);
+  },
+
+  'one refusing voter costs no call of a member that has just started': async () => {
+    const { world } = await changingSecret({ members: true });
+    const job = new Job();
+    world.network.silence('m', 'b');
+    const member = await openVoter(world, 'm', { ...oldSecret, members: true, listen: undefined });
+    const call = job.callOn(member, 'first');
+    await world.advance(10);
+    world.network.mend('m', 'b');
+    await world.run(call, lease);
+    deepStrictEqual(job.runs, ['first']);
+  },
+
+  'one refusing voter costs no run that is due while another voter restarts': async () => {
+    const { world, b, c } = await changingSecret();
+    const job = new Job();
+    job.scheduleOn(c);
+    await advanceTo(world, minute - 20_000);
+    await world.run(b.close(), 100);
+    await advanceTo(world, minute + 1_000);
+    await openVoter(world, 'b', oldSecret);
+    await advanceTo(world, minute + 20_000);
+    deepStrictEqual(job.runs, ['1']);
+  },
+
+  'a run is not repeated if one old voter refuses and the other is unreachable': async () => {
+    const world = new World();
+    world.network.silence('a', 'b');
+    const b = await openVoter(world, 'b', oldSecret);
+    await openVoter(world, 'c', oldSecret);
+    const job = new Job();
+    for (const peer of [b, await openVoter(world, 'a', newSecret)]) job.scheduleOn(peer);
+    await advanceTo(world, minute + 1_000);
+    await world.run(b.close(), 100);
+    world.network.mend('a', 'b');
+    await openVoter(world, 'b', newSecret);
+    await advanceTo(world, 2 * minute + 1_000);
+    deepStrictEqual(job.runs, ['1', '2']);
+  },
+
+  'a run is not repeated after the only voter of an old release stops': async () => {
+    const world = new World();
+    const old = await openPeer(world, { ...voterOptions('a', ['a']), lease }, release(-2));
+    await world.run(old.ready(), lease);
+    await openVoter(world, 'c', {});
+    const job = new Job();
+    for (const peer of [old, await openVoter(world, 'b', {})]) job.scheduleOn(peer);
+    await advanceTo(world, minute + 1_000);
+    await world.run(old.close(), 100);
+    await advanceTo(world, 2 * minute + 1_000);
+    deepStrictEqual(job.runs, ['1', '2']);
+    equal(job.skips.length, 1);
   },
 };
 
