@@ -32,7 +32,8 @@ function fail(error: unknown): void {
 }
 
 function fixForUsage(): string {
-  return args[0]?.startsWith('-')
+  const hasCommand = program.commands.some((command) => args.includes(command.name()));
+  return hasCommand && args[0]?.startsWith('-')
     ? 'Put the command before its flags: npx lockmesh COMMAND FLAGS'
     : 'See: npx lockmesh --help';
 }

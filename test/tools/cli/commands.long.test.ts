@@ -90,3 +90,12 @@ test.each([
   const stderr = `Unknown option '${flag}'. ${fix}\n`;
   expect(await run(line.split(' '))).toEqual({ code: 2, stdout: '', stderr });
 });
+
+test.each(['-v', '--verison', '--json'])(
+  '%s without a command points to the help',
+  async (flag) => {
+    const { code, stderr } = await run([flag]);
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/^Unknown option .* See: npx lockmesh --help\n$/);
+  },
+);
