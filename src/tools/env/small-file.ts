@@ -36,14 +36,13 @@ export function readSmallFile(env: Environment, variable: string, bytesMax: numb
     refuseVariable(variable, `the file is larger than the limit of ${limit}. Check the path`);
   }
   // UTF-16 without a byte order mark can be valid UTF-8, with a NUL beside each ASCII character.
-  if (!isUtf8(bytes) || bytes.includes(0)) {
+  // A PEM file's comments may have any encoding, because only its ASCII blocks are used.
+  const isSecret = variable === 'LOCKMESH_SECRET_FILE';
+  if (bytes.includes(0) || (isSecret && !isUtf8(bytes))) {
     const why =
       'the file is not UTF-8 text, or contains a NUL character. It may be binary, or UTF-16 ' +
       '(the default when you redirect output in Windows PowerShell)';
-    const form =
-      variable === 'LOCKMESH_SECRET_FILE'
-        ? 'or generate a secret with: npx lockmesh keygen'
-        : 'in PEM format';
+    const form = isSecret ? 'or generate a secret with: npx lockmesh keygen' : 'in PEM format';
     refuseVariable(variable, `${why}. Save it as UTF-8, ${form}`);
   }
   const text = bytes.toString();

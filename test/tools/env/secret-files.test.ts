@@ -208,6 +208,7 @@ test('a CA file from Windows is accepted, and one that Node would ignore is reje
     return read({ ...own, LOCKMESH_TLS_CA_FILE: file(text) });
   };
   expect(withAuthority(`\uFEFF${pem.replaceAll('\n', '\r\n')}`)).not.toThrow();
+  expect(withAuthority(Buffer.from(`friendlyName: Müller\n${pem}`, 'latin1'))).not.toThrow();
   expect(withAuthority(pem.replaceAll('\n', '\\n'))).toThrow('no valid PEM certificate');
   expect(withAuthority(pem.replace(/^/gm, '  '))).toThrow('no valid PEM certificate');
 });
