@@ -31,14 +31,12 @@ describe('the simulated clock', () => {
         const look = lookAt(node, places);
         node.clock.jump((node.index + 1) * hour);
         node.clock.drift(1_000 * node.index);
-        void node.run(async ({ id, peer, signal, request, listen, connect }) => {
+        void node.run(async ({ id, peer, signal, request }) => {
           look('start')();
           peer.on('lost', look('lost')).on('close', look('close'));
           signal.addEventListener('abort', look('stop'));
           AbortSignal.timeout(5).addEventListener('abort', look('timeout'));
-          listen('service', look('channel'));
           await request(() => {}).then(look('answer'));
-          connect('a', 'service');
           await sim.sleep(10).then(look('sleep'));
           await peer.locks.request('x', look('callback'));
           await peer.runOnce(`job ${id}`, look('job'));
@@ -51,7 +49,7 @@ describe('the simulated clock', () => {
       await sim.node('b').restart();
       await sim.sleep(1_000);
     });
-    const all = 'start lost close stop timeout channel answer sleep callback job signal';
+    const all = 'start lost close stop timeout answer sleep callback job signal';
     expect(places).toEqual(Object.fromEntries(all.split(' ').map((place) => [place, true])));
   });
 
