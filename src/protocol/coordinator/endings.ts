@@ -7,7 +7,7 @@ import { type CastVote, type Round, type VoterReply, withoutPending } from './ro
 const none: readonly never[] = [];
 
 export class Endings {
-  /** Tokens of recently ended rounds, for votes that arrive later. `null` stands for ABORT. */
+  /** Tokens of this peer's ended rounds, for votes that arrive later. `null` stands for ABORT. */
   readonly known: Table<RoundId, Stamp | null> = new Table();
   /** This peer's rounds, keyed by each round that their votes wait for. */
   readonly awaited: Table<RoundId, Set<Round>> = new Table();
