@@ -55,7 +55,7 @@ export class Refreshes {
     for (const head of heads) this.refresh(head);
   }
 
-  /** Repeats PREPARE, to which every released voter replies with its current state (rule 3.5). */
+  /** Repeats PREPARE, to which every voter replies with its current state (rule 3.5). */
   refresh(claim: Claim): void {
     const { round } = claim.follows?.head ?? claim;
     if (round === null || !this.#needsReplies(round)) return;
