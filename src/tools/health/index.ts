@@ -80,8 +80,7 @@ export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandle
     );
   }
   const act = 'create health handler';
-  // Ignore the array index that `peers.map(healthHandler)` passes as `options`.
-  const known = optionsOf(typeof options === 'number' ? undefined : options, act, ['joined']);
+  const known = optionsOf(options, act, ['joined']);
   const joined = flagOf(known.joined ?? true, 'joined', act);
   const paths = joined ? ['/livez', '/readyz', '/joined'] : ['/livez', '/readyz'];
   return ({ method = '', url = '' }, response, next) => {
