@@ -171,6 +171,7 @@ export class Link {
   }
 }
 
+/** Reordering these changes the faults of every seed. */
 export const mishaps: readonly Mishap[] = [
   'lost',
   'repeated',
