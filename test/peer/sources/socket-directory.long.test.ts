@@ -88,7 +88,7 @@ test.each(['file', 'folder'])('a deleted %s is restored; connections stay open',
 test.runIf(process.platform === 'linux')('a restored file still reveals its process', async () => {
   const folder = temporaryFolder();
   const { discovery, file, name } = await listenIn(folder);
-  // Peers of earlier releases count only listeners with such a name.
+  // Other peers count only listeners with such a name.
   const pattern = new RegExp(`${folder}/[\\da-f]{10}\\.temp$`, 'gm');
   const bound = () => fs.readFileSync('/proc/net/unix', 'utf8').match(pattern);
   const first = bound();
