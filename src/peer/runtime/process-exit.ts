@@ -1,19 +1,9 @@
-/**
- * Notifies a process's peers when it exits, and reports whether all its work has finished. Only
- * then may they release their locks.
- */
+/** Notifies a process's peers when it exits, and reports whether its work may outlast it. */
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { nodeTimers } from './node-timers.ts';
 import { listsActiveResources } from './other-runtimes.ts';
 
 export interface Exit {
-  /** Whether the process is exiting because of an uncaught exception. */
-  readonly isCrashing: boolean;
-  /** Whether this is the last exit listener, so that no application listener runs after it. */
-  readonly isLast: boolean;
-  /** Whether no file operation, child process or thread is still running. */
-  readonly isQuiet: boolean;
   /** Whether work may continue after the process's sockets and files have been closed. */
   readonly leavesWork: boolean;
 }
@@ -35,25 +25,12 @@ const childOrThread = /^(ProcessWrap|MessagePort)/;
 const mark = Symbol.for('lockmesh.exit');
 
 const callbacks = new Set<(exit: Exit) => void>();
-let isCrashing = false;
-
-function onUncaught(): void {
-  isCrashing = true;
-  // This runs only if an application handler has kept the process alive.
-  nodeTimers.setImmediate(() => {
-    isCrashing = false;
-  });
-}
 
 function onExit(): void {
-  // The signal-exit package replaces `reallyExit`, and runs its handlers after all listeners.
-  const isNative = String(Reflect.get(process, 'reallyExit')).includes('[native code]');
-  const isLast = isNative && mark in (process.listeners('exit').at(-1) ?? {});
   const mayRun = (work: RegExp): boolean =>
     !listsActiveResources || process.getActiveResourcesInfo().some((kind) => work.test(kind));
   const leavesWork = mayRun(childOrThread) || (mayRun(fileOperation) && mayUseIoUring());
-  const isQuiet = !leavesWork && !mayRun(fileOperation);
-  for (const callback of callbacks) callback({ isCrashing, isLast, isQuiet, leavesWork });
+  for (const callback of callbacks) callback({ leavesWork });
 }
 Object.assign(onExit, { [mark]: true });
 
@@ -68,7 +45,6 @@ function stayLast(event: string | symbol, listener: object): void {
 function listenToProcess(how: 'on' | 'off'): void {
   process[how]('exit', onExit);
   process[how]('newListener', stayLast);
-  process[how]('uncaughtExceptionMonitor', onUncaught);
 }
 
 /**

@@ -26,7 +26,7 @@ const programOf = (leave: string) => `
   for (let at = 0; at < 40; at++) ask('other:' + at);
   ${leave};
   console.log('exits');
-  // Without the release at the exit, only the promise of release() protects the message.
+  // Without the flush at the exit, only the promise of release() protects the message.
   process.removeAllListeners('exit').exit();
 `;
 
@@ -81,47 +81,39 @@ const holder = `
   await lock.release();
 `;
 
-test.each(['ws', 'wss'])('over %s, exit() frees all locks and keeps its code', async (scheme) => {
+test.each(['ws', 'wss'])('over %s, exit() frees only unused locks', async (scheme) => {
   const { code, peer } = await afterExit(scheme, `${holder} process.exit(3);`);
   expect(code).toBe(3);
-  const names = ['cached', 'held', 'pool#0', 'pool#1', 'x'];
-  expect((await peer.acquire(names, { timeout: 3_000 })).held).toBe(true);
+  expect((await peer.acquire(['cached', 'x'], { timeout: 3_000 })).held).toBe(true);
+  expect(await peer.tryAcquire('held')).toBe(null);
+  expect(await peer.tryAcquire(['pool#0', 'pool#1'])).toBe(null);
 });
 
-test.each(['ws', 'wss'])('over %s, exit() just after a release frees all locks', async (scheme) => {
+test.each(['ws', 'wss'])('over %s, exit() sends a release just before it', async (scheme) => {
   const program = `
     import { setTimeout as sleep } from 'node:timers/promises';
     import { createPeer } from 'lockmesh';
     const peer = await createPeer(JSON.parse(process.argv[1]));
     const first = await peer.acquire('first');
     await sleep(10);
-    await peer.acquire('second');
+    const second = await peer.acquire('second');
     await sleep(100);
     void first.release();
+    void second.release();
     process.exit();
   `;
   const { peer } = await afterExit(scheme, program);
   expect((await peer.acquire(['first', 'second'], { timeout: 3_000 })).held).toBe(true);
 });
 
-test('the exit listeners of the program run while their locks are held', async () => {
-  const flush = `process.on('exit', () => console.log(held.held)); await null;`;
-  const { peer, stdout } = await afterExit('ws', `${holder} ${flush} process.exit();`);
-  expect(stdout).toBe('true\n');
+test('the exit listeners of the program can use and release their locks', async () => {
+  const flush = `process.on('exit', () => {
+    console.log(held.held, held.signal.aborted);
+    void held.release();
+  })`;
+  const { peer, stdout } = await afterExit('ws', `${holder} ${flush}; await null; process.exit();`);
+  expect(stdout).toBe('true false\n');
   expect((await peer.acquire('held', { timeout: 3_000 })).held).toBe(true);
-});
-
-const hook = 'process.reallyExit = (code) => end(code)';
-
-test.each([
-  ['an uncaught exception', `setTimeout(() => { throw new Error('bug'); })`],
-  ['a file operation', `(await import('node:fs')).stat('.', () => {}); process.exit()`],
-  ['a signal-exit style hook', `const end = process.reallyExit; ${hook}; process.exit()`],
-  ['a later exit listener', `process.on('exit', () => {}).exit()`],
-])('with %s, the locks stay until their lease expires', async (_, exit) => {
-  const { peer, stdout } = await afterExit('ws', `${holder} console.log('exits'); ${exit};`);
-  expect(stdout).toMatch(/^exits/);
-  expect(await peer.tryAcquire('held')).toBe(null);
 });
 
 /** The delay lets a TLS socket finish its last write. Until then, it sends no further frame. */
@@ -218,13 +210,6 @@ test('a call keeps waiting if an exception handler keeps the process alive', asy
     process.exit();
   `;
   expect((await afterExit('ws', program)).stdout).toBe('true\n');
-});
-
-test('under Deno, which does not list pending work, an exit releases no lock', async () => {
-  const asDeno = `import 'data:text/javascript,process.versions.deno = "2"';`;
-  const { code, peer } = await afterExit('ws', `${asDeno} ${holder} process.exit(3);`);
-  expect(code).toBe(3);
-  expect(await peer.tryAcquire('held')).toBe(null);
 });
 
 test('a mesh of one exits with 0 while a call waits, and never settles that call', async () => {

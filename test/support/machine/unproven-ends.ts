@@ -26,8 +26,8 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
     machine.env = { UV_USE_IO_URING: '1' };
     await holdAndEnd(await machine.start(), 'exitInRead');
   },
-  'an exit in a file operation, before its proof': async (machine) => {
-    await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'exitInRead');
+  'an exit, before its proof': async (machine) => {
+    await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'exit');
   },
   'an exception, before its proof': async (machine) => {
     await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'crash');
