@@ -9,6 +9,13 @@ export function isClusterWorker(): boolean {
   return Reflect.get(process.getBuiltinModule('node:cluster'), 'isWorker') === true;
 }
 
+/** Returns whether node:cluster or PM2 runs this process as one of several copies of a program. */
+export function isOneOfWorkers(): boolean {
+  // PM2's fork mode does not use node:cluster, but passes the app's settings in the environment.
+  const { exec_mode: mode, instances } = process.env;
+  return isClusterWorker() || (mode === 'fork_mode' && Number(instances) > 1);
+}
+
 /** In a cluster worker, appends the fix to a message about a port that voters may be sharing. */
 export function withWorkerFix(message: string): string {
   if (!isClusterWorker()) return message;

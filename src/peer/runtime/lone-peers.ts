@@ -1,15 +1,13 @@
 /**
  * Detects multiple standalone peers (with neither `voters` nor `discover`) in one process. Each is
  * a separate mesh, so their locks do not exclude each other. The broadcast channel reaches all
- * worker threads, and all copies of this module that a bundler or test runner has loaded. A
- * node:cluster worker simply assumes that other workers are running.
+ * worker threads, and all copies of this module that a bundler or test runner has loaded.
  *
  *     new peer ──ask──▶ earlier peers ──answer──▶ new peer, which warns
  */
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
 import { isRecord } from '../codec/shapes.ts';
-import { isClusterWorker } from '../options/cluster-worker.ts';
 import type { LonePeers } from './runtime.ts';
 
 const channelName = 'lockmesh: peers without voters';
@@ -31,8 +29,7 @@ export const lonePeers: LonePeers = {
     const at = now();
     const channel = new BroadcastChannel(channelName);
     channel.unref();
-    let isNotified = isClusterWorker();
-    if (isNotified) onOther('worker');
+    let isNotified = false;
     channel.onmessage = ({ data }) => {
       const message = messageIn(data);
       if (message?.mesh !== mesh) return;

@@ -8,6 +8,7 @@ import { isRecord } from '../../peer/codec/shapes.ts';
 import { optionGroupOf } from '../../peer/options/checks.ts';
 import { limitNames } from '../../peer/options/limits.ts';
 import { optionNames, resolveOptions } from '../../peer/options/resolve-options.ts';
+import { isExplicitlyAlone } from '../../peer/options/standalone.ts';
 import { watchExitCode } from '../node-apis/virtual-process.ts';
 import type { Host } from '../world/host.ts';
 import type { SeenStep, World, WorldListener } from '../world/world.ts';
@@ -77,7 +78,8 @@ export class ServiceChecks implements WorldListener {
       this.#notice('options', `createPeer() would throw in production: ${messageOf(error)}`);
     }
     // Only the keys count, because a test rarely sets the environment variables for their values.
-    if (this.#world.hosts.size > 1 && !('discover' in options || 'voters' in options)) {
+    const hasMesh = 'discover' in options || 'voters' in options;
+    if (this.#world.hosts.size > 1 && !hasMesh && !isExplicitlyAlone(options)) {
       const text =
         'createPeer() has neither "discover" nor "voters". In production, each instance would be ' +
         'standalone, and would not share its locks. Set "discover"';

@@ -152,16 +152,23 @@ export function optionsFromEnv(
   if (secrets !== undefined) options.secret = secrets.length === 1 ? secrets[0] : secrets;
   const membershipFromEnv = options.discover === undefined ? votersFromEnv : discoveryFromEnv;
   try {
-    resolveOptions(Object.assign(options, membershipFromEnv(env, options)));
+    const { isAlone } = resolveOptions(Object.assign(options, membershipFromEnv(env, options)));
+    if (isAlone) markAsAlone(options);
   } catch (error) {
     // A simulated process gets its mesh from the simulator, so a test need not configure one.
     if (!simulatorHooks()?.isInProcess()) blameVariable(error, env);
     // The key shows the simulator that the service has not forgotten this option.
     options.discover ??= undefined;
   }
-  if (options.discover === undefined && options.voters === undefined) aloneOptions.add(options);
   warnOfMissingUnits(env);
   return options;
+}
+
+function markAsAlone(options: Record<string, unknown>): void {
+  aloneOptions.add(options);
+  // In a copy of the options, an undefined value would look like a missing environment variable.
+  delete options.discover;
+  delete options.voters;
 }
 
 function requireArguments(defaults: unknown, env: unknown): void {

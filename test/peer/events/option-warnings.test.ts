@@ -22,16 +22,11 @@ function typesFor(options: object): string[] {
 
 test.each<[PeerOptions, string[]]>([
   [{}, []],
-  [{ discover: undefined }, ['no-voters']],
-  [{ discover: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
   [{ secret }, ['no-voters']],
   [{ secret, listen: { port: 7400 } }, []],
   [{ discover: undefined, secret, id: 'local', voters: { local: '' } }, []],
   [optionsFromEnv({ secret }, { LOCKMESH_VOTERS: 'alone' }), []],
   [{ id: 'c', members: true, voters: { local: 'ws://a', b: 'ws://b' } }, ['mesh-options']],
-  [{ voters: undefined }, []],
-  [{ voters: undefined, secret }, ['no-voters']],
-  [{ voters: undefined, secret, listen: { port: 7400 } }, ['no-voters']],
   [{ stateFile: '~/.billing/state' }, ['state-file']],
   [{ stateFile: '/var/lib/billing/state~' }, []],
   [{ discover, secret }, []],
@@ -68,8 +63,8 @@ test.each([
 });
 
 test('the program can listen for a warning about its options', async () => {
-  await using peer = await createPeer({ discover: undefined, secret, logger: false });
-  const message = expect.stringContaining('"discover" option is undefined');
+  await using peer = await createPeer({ secret, logger: false });
+  const message = expect.stringContaining('is set, but "discover" is not');
   expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
 });
 

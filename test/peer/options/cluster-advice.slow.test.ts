@@ -3,16 +3,25 @@
  * problem.
  */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
 import { RealWorker } from '../discovery/real-workers.ts';
 
 const line = "createPeer({ discover: '~/.my-app-locks' }) in each worker";
 const host = '127.0.0.1';
 
-test('a worker without voters warns that it does not exclude other workers', async () => {
-  const warning = await new RealWorker('cluster', {}).next('warn');
-  expect(warning).toContain(`all workers can hold the same lock at the same time. Use ${line}`);
+test('a worker without voters is rejected, as it would not exclude other workers', async () => {
+  const error = await new RealWorker('cluster', {}).next('error');
+  expect(error).toContain(`all workers could hold the same lock at the same time. Use ${line}`);
+});
+
+test('a worker with LOCKMESH_VOTERS=alone runs standalone, without a warning', async () => {
+  vi.stubEnv('LOCKMESH_VOTERS', 'alone');
+  const worker = new RealWorker('cluster', {});
+  vi.unstubAllEnvs();
+  await worker.next('open');
+  expect(await worker.ask('lock')).toBe('local');
+  expect(worker.lines).toEqual([]);
 });
 
 test('a worker that is its own mesh on purpose does not warn', async () => {

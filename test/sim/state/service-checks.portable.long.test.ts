@@ -89,6 +89,7 @@ test.each([
 test.each([
   () => createPeer({ discover: process.env.NO_SUCH_VARIABLE }),
   () => createPeer({ ...optionsFromEnv({ mesh: 'billing' }, {}) }),
+  () => createPeer(optionsFromEnv({}, { LOCKMESH_VOTERS: 'alone' })),
 ])('correct options %# cause no notice', async (program) => {
   expect(await simulate(program)).toEqual([]);
 });

@@ -61,8 +61,6 @@ test.each<[Environment, object]>([
   [{ SECRET: 'old secret, new secret' }, { secret: ['old secret', 'new secret'] }],
   [{ STATE_FILE: 'state' }, { stateFile: 'state' }],
   [{ TRACE: 'trace' }, { trace: 'trace' }],
-  [{ VOTERS: 'alone' }, { voters: undefined }],
-  [{ VOTERS: 'Alone' }, { voters: undefined }],
   [
     { LEASE: '10s', PREPARE_TIMEOUT: '500ms' },
     { lease: 10_000, prepareTimeout: 500 },
