@@ -122,8 +122,6 @@ export interface Locks {
    * - It takes a single name, which must not start with `-`, as a random ID might.
    * - It ignores unknown options, and emits an `unknown-option` warning. `withLock` rejects them
    *   with a `TypeError`.
-   * - `lock.signal` does not abort when the callback throws, so tasks that the callback has started
-   *   keep running after the lock is released.
    *
    * @returns the callback's return value
    * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts

@@ -24,13 +24,10 @@ const sampledMax = 1_000;
 const sampledFrames = 5;
 
 export interface RunOptions {
-  /**
-   * Whether the lock's signal aborts if the callback throws, so that the tasks that it has left
-   * running stop before the next holder starts (rule 15.25).
-   */
-  readonly abortsOnError?: boolean;
   /** Whether the callback starts although its lock was just stolen, as Web Locks requires. */
   readonly startsIfStolen?: boolean;
+  /** Called when the callback has settled, even after a loss. It may release the lock. */
+  readonly onSettled?: (outcome: 'succeeded' | 'failed') => void;
 }
 
 /** The call that a callback belongs to. */
@@ -88,13 +85,16 @@ export class CallbackScope {
         reject(error);
       });
       const onSuccess = (value: Awaited<T>): void => {
+        options?.onSettled?.('succeeded');
         lock.grant.endIfExpired();
         stopListening();
         resolve(value);
       };
       const onFailure = (error: unknown): void => {
         stopListening();
-        if (options?.abortsOnError) lock.grant.abortSignal(workThrew(lock.names, error));
+        // Tasks that the callback has left running must stop before the release (rule 15.25).
+        lock.abortWork(workThrew(lock.names, error));
+        options?.onSettled?.('failed');
         if (end === undefined) reject(error);
         else this.onLateFailure(lock, error, end);
       };

@@ -16,9 +16,11 @@ const calls = {
   election: (peer, work) => peer.elect('x').run(work),
   always: (peer, work) => peer.singleton('x', work, { per: 'always' }),
   request: (peer, work) => peer.locks.request('x', work),
-  semaphore: (peer, work) => peer.semaphore('x', 2).request(work),
+  semaphore: (peer, work) => peer.semaphore('x', 1).request(work),
   runOnce: (peer, work) => peer.runOnce('x', work),
   fire: (peer, work) => peer.singleton('x', work, { per: 'fire' })(),
+  namedFire: (peer, work) => peer.singleton('x', work, { per: 'fire' })('today'),
+  loneFire: (peer, work) => peer.singleton('x', work, { per: 'fire', overlap: false })(),
 };
 
 const outcomes = {
@@ -95,13 +97,13 @@ describe.each(Object.keys(calls))('the work of %s', (kind) => {
     const result = await world.run(errorOf(Promise.resolve(call)));
     await world.settle();
     const hasFailed = outcome !== 'returns';
-    const aborts =
-      ['election', 'always'].includes(kind) ||
-      (hasFailed && ['withLock', 'schedule'].includes(kind));
+    const aborts = hasFailed || ['election', 'always'].includes(kind);
     const [{ aborted, reason }] = signals;
     expect(aborted).toBe(aborts);
     if (aborts) {
-      const message = `The work function for "x" ${hasFailed ? 'threw an error' : 'returned'}`;
+      const name = { semaphore: 'x#0', namedFire: 'x@today' }[kind] ?? 'x';
+      const verb = hasFailed ? 'threw an error' : 'returned';
+      const message = `The work function for "${name}" ${verb}`;
       expect(reason).toMatchObject({ name: 'AbortError', message });
       expect(reason.cause).toBe(hasFailed ? failure : undefined);
     }
@@ -110,21 +112,32 @@ describe.each(Object.keys(calls))('the work of %s', (kind) => {
   });
 });
 
-describe.each(['withLock', 'schedule', 'election', 'always'])('a failed %s', (kind) => {
-  test('stops its other task before the next holder starts', async () => {
+describe.each(Object.keys(calls))('a failed %s', (kind) => {
+  test('stops its other task before the lock is released', async () => {
     const { world, a } = await meshOfThree();
-    const events = [];
+    const heldAtAbort = [];
     const { opened, open } = gate();
     const call = calls[kind](a, ({ signal }) => {
-      signal.addEventListener('abort', () => events.push(`aborted with ${a.status().held} held`));
+      signal.addEventListener('abort', () => heldAtAbort.push(a.status().held));
       return Promise.all([untilAborted(signal), opened.then(outcomes.throws)]);
     });
     void errorOf(Promise.resolve(call));
-    await world.settle();
-    const next = a.acquire('x').then(() => events.push('granted'));
+    await world.advance(10);
+    const { held } = a.status();
     open();
-    await world.run(next);
-    expect(events).toEqual(['aborted with 1 held', 'granted']);
+    await world.advance(10);
+    expect(held).toBeGreaterThan(0);
+    expect([heldAtAbort, a.status().held]).toEqual([[held], 0]);
+  });
+
+  test('stops a task that checks its lock later', async () => {
+    const { world, peer } = await onePeer();
+    const locks = [];
+    const call = calls[kind](peer, (lock) => locks.push(lock) && outcomes.throws());
+    await world.run(errorOf(Promise.resolve(call)));
+    await world.settle();
+    expect(locks[0].signal.reason.cause).toBe(failure);
+    expect(() => locks[0].throwIfLost()).toThrow(locks[0].signal.reason);
   });
 
   test('keeps the reason of an earlier loss', async () => {
@@ -143,15 +156,59 @@ describe.each(['withLock', 'schedule', 'election', 'always'])('a failed %s', (ki
   });
 });
 
-test('a task of a failed withLock callback that checks its lock later is stopped too', async () => {
-  const { world, peer } = await onePeer();
-  const locks = [];
-  const fail = (lock) => locks.push(lock) && outcomes.throws();
-  await world.run(errorOf(peer.withLock('x', fail)));
-  await world.run(errorOf(peer.locks.request('x', fail)));
-  expect(locks[0].signal.reason.cause).toBe(failure);
-  expect(() => locks[0].throwIfLost()).toThrow(locks[0].signal.reason);
-  expect(() => locks[1].throwIfLost()).not.toThrow();
+test.each(['withLock', 'request', 'semaphore', 'runOnce'])(
+  'the next caller of %s is not aborted by the failure of the previous one',
+  async (kind) => {
+    const { world, peer } = await onePeer();
+    const failed = errorOf(calls[kind](peer, outcomes.rejects));
+    const next = calls[kind](peer, ({ signal }) => signal.aborted);
+    expect(await world.run(Promise.all([failed, next]))).toEqual([failure, false]);
+  },
+);
+
+describe('singleton runs that share a lock', () => {
+  async function overlappingRuns() {
+    const { world, a } = await meshOfThree({ lease: 1_000 });
+    const runs = [];
+    const work = (lock) => new Promise((resolve, reject) => runs.push({ lock, resolve, reject }));
+    const fire = a.singleton('x', work, { per: 'fire', remember: 0 });
+    const start = async () => {
+      const result = errorOf(fire());
+      await world.advance(100);
+      return { ...runs.pop(), result };
+    };
+    const both = [await start(), await start()];
+    expect(both[0].lock.token).toBe(both[1].lock.token);
+    return { world, a, both, start };
+  }
+
+  test.each([0, 1])('abort only the run that throws (run %d)', async (index) => {
+    const { world, both, start } = await overlappingRuns();
+    const failed = both[index];
+    const other = both[1 - index];
+    failed.reject(failure);
+    expect(await world.run(failed.result)).toBe(failure);
+    expect(failed.lock.signal.reason.cause).toBe(failure);
+    expect(failed.lock.throwIfLost).toThrow(failed.lock.signal.reason);
+    for (const run of [other, await start()]) {
+      expect(run.lock.held).toBe(true);
+      run.resolve('done');
+      expect(await world.run(run.result)).toBe('done');
+      expect(run.lock.signal.aborted).toBe(false);
+      expect(run.lock.throwIfLost).not.toThrow();
+    }
+  });
+
+  test('all abort if the lock is lost, and the lost event has the latest run', async () => {
+    const { world, a, both } = await overlappingRuns();
+    const lost = [];
+    a.on('lost', (lock) => lost.push(lock));
+    world.network.cut('a', 'b', 'c');
+    await world.advance(1_500);
+    const codes = both.map(({ lock }) => lock.signal.reason.code);
+    expect(codes).toEqual(['ERR_LOCK_LOST', 'ERR_LOCK_LOST']);
+    expect(lost.map((lock) => lock === both[1].lock)).toEqual([true]);
+  });
 });
 
 test('an abort listener of a failed callback can request the same lock', async () => {

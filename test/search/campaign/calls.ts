@@ -98,8 +98,8 @@ function request(call: Call): Promise<void> {
   const { holdMs, id: node, peer, run } = call;
   const name = first(call);
   const isWithLock = holdMs % 2 === 0;
-  const abortsAfter = isWithLock ? 'an error' : 'no outcome';
-  const callback = run.signals.watch({ node, name, abortsAfter }, async ({ signal }: Lock) => {
+  const holder = { node, name, abortsAfter: 'an error', isWebLock: !isWithLock } as const;
+  const callback = run.signals.watch(holder, async ({ signal }: Lock) => {
     await work(call, signal);
     failSometimes(call);
   });

@@ -9,6 +9,7 @@ import { storiesOfAnnouncements } from './stories-of-announcements.ts';
 import { storiesOfBatches } from './stories-of-batches.ts';
 import { storiesOfFounding } from './stories-of-bootstrap.ts';
 import { storiesOfBusyHosts } from './stories-of-busy-hosts.ts';
+import { storiesOfCallbacks } from './stories-of-callbacks.ts';
 import { storiesOfChange } from './stories-of-change.ts';
 import { storiesOfDiscovery } from './stories-of-discovery.ts';
 import { storiesOfExitedVoters } from './stories-of-exited-voters.ts';
@@ -49,6 +50,7 @@ export const ofFixedVoters: Stories<Story> = gather<Story>([
   [3 / 4, storiesOfChange],
   [1 / 4, storiesOfStops],
   [1 / 4, storiesOfBatches],
+  [1 / 4, storiesOfCallbacks],
   [1 / 2, storiesOfPermits],
   [1 / 4, storiesOfJobs],
   [1 / 4, storiesOfResults],

@@ -1,0 +1,56 @@
+/** Stories of callbacks that settle before their work is done. */
+
+import type { Lock, Peer } from '../../../src/peer/index.ts';
+import { calm, type Story, three } from './story.ts';
+
+type Form = (peer: Peer, work: (lock: Lock) => unknown) => Promise<unknown>;
+
+/** The calls whose callback receives a lock. */
+const forms: Readonly<Record<string, Form>> = {
+  withLock: (peer, work) => peer.withLock('p', work),
+  'locks.request': (peer, work) => peer.locks.request('q', work),
+  semaphore: (peer, work) => peer.semaphore('r', 1).request(work),
+  runOnce: (peer, work) => peer.runOnce('s', work),
+  'a singleton': (peer, work) => peer.singleton('t', work, { per: 'fire' })('today'),
+  'an untimed singleton': (peer, work) => peer.singleton('u', work, { per: 'fire' })(),
+};
+
+const failure = new Error('The work failed');
+
+export const storiesOfCallbacks: Readonly<Record<string, Story>> = {
+  'each kind of callback throws': {
+    faults: calm,
+    mesh: three,
+    async play(run, [node]) {
+      for (const [form, call] of Object.entries(forms)) {
+        let isAbortedInTime = false;
+        const work = (lock: Lock): never => {
+          lock.signal.addEventListener('abort', () => {
+            isAbortedInTime = lock.held;
+          });
+          throw failure;
+        };
+        await node.run(({ peer }) => Promise.allSettled([call(peer, work)]));
+        run.check('signals', isAbortedInTime, `${form} releases its lock before its signal aborts`);
+      }
+    },
+  },
+
+  'one of two overlapping singleton runs throws': {
+    faults: calm,
+    mesh: three,
+    async play(run, [node]) {
+      const signals: AbortSignal[] = [];
+      await node.run(({ peer, sleep }) => {
+        const work = async ({ signal }: Lock): Promise<void> => {
+          if (signals.push(signal) === 2) throw failure;
+          await sleep(run.leases(2));
+        };
+        const fire = peer.singleton('report', work, { per: 'fire', remember: 0 });
+        return Promise.allSettled([fire(), sleep(run.leases(1)).then(() => fire())]);
+      });
+      const aborted = signals.map((signal) => signal.aborted).join();
+      run.check('signals', aborted === 'false,true', `only run 2 threw, but aborted is ${aborted}`);
+    },
+  },
+};
