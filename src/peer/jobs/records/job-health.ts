@@ -5,9 +5,10 @@ import type { JobHealth, LastRun } from './last-run.ts';
 
 /** Returns the job's health including this run. The record itself stores the health before it. */
 export function healthAfter({ end, prior, startedAt }: LastRun): JobHealth {
+  // A run that an earlier release saved or sent may have an unredacted error.
+  if (end === null && prior?.lastError) return { ...prior, lastError: redact(prior.lastError) };
   if (end === null) return prior ?? { failures: 0 };
   if (end.outcome !== 'failed') return { failures: 0, lastSuccessAt: startedAt + end.afterMs };
-  // A run that was saved before 0.5.0 has an unredacted error.
   const lastError = end.error && redact(end.error);
   return { ...prior, failures: (prior?.failures ?? 0) + 1, lastError };
 }
