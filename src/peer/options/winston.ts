@@ -3,9 +3,23 @@
 import type { Logger } from '../api/logger.ts';
 import { isError } from '../api/thrown-values.ts';
 
+/** The rank of each level. The most severe level has the lowest rank. */
+type Levels = Readonly<Record<string, number>>;
+
 interface WinstonLogger {
+  /** Absent from the `winston` module, which is also a logger. Its children inherit its levels. */
+  readonly levels?: Levels;
+  child?(fields: object): WinstonLogger;
   log(entry: { readonly level: string; readonly message: string }): void;
 }
+
+/** The usual names for each of lockmesh's levels, best first. */
+const levelNames = {
+  debug: ['debug', 'trace'],
+  info: ['info', 'notice'],
+  warn: ['warn', 'warning', 'error', 'err'],
+  error: ['error', 'err'],
+};
 
 export function isWinston(logger: object): logger is WinstonLogger {
   return 'configure' in logger && 'log' in logger && 'transports' in logger;
@@ -14,9 +28,27 @@ export function isWinston(logger: object): logger is WinstonLogger {
 export function fromWinston(logger: WinstonLogger): Logger {
   const at = (level: keyof Logger) => (fields: object, message: string) => {
     const error = 'err' in fields && { err: withEnumerableFields(fields.err) };
-    logger.log({ ...fields, ...error, level, message });
+    // Read the levels each time, because `configure()` can replace them.
+    const levels = logger.levels ?? logger.child?.({}).levels ?? {};
+    logger.log({ ...fields, ...error, level: closestLevel(level, levels), message });
   };
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
+}
+
+/**
+ * Chooses one of the logger's own levels, because winston drops a line with any other level. If no
+ * name fits, a problem gets the most severe level, which passes every level filter, and any other
+ * line gets the least severe level.
+ */
+function closestLevel(level: keyof Logger, levels: Levels): string {
+  const names = Object.entries(levels)
+    .sort(([, one], [, other]) => one - other)
+    .map(([name]) => name);
+  for (const wanted of levelNames[level]) {
+    const name = names.find((each) => each.toLowerCase() === wanted);
+    if (name !== undefined) return name;
+  }
+  return names.at(level === 'warn' || level === 'error' ? 0 : -1) ?? level;
 }
 
 /**
