@@ -14,6 +14,7 @@ type ServiceModule = { serviceOf(parts: PeerParts): ObserverService };
 type PageModule = { peerPage(peer: Peer, access: PageAccess): RequestListener };
 
 interface PageAccess {
+  readonly handler: PageHandler;
   readonly password: string | undefined;
   readonly secrets: readonly string[];
   readonly trustLoopback: boolean | undefined;
@@ -73,13 +74,14 @@ export function lazyPage(peer: Peer, secrets: readonly string[], options: unknow
     );
   }
   const load = untilLoaded(async () =>
-    (await importPage()).peerPage(peer, { password, secrets, trustLoopback }),
+    (await importPage()).peerPage(peer, { handler, password, secrets, trustLoopback }),
   );
-  return (request, response) => {
+  const handler: PageHandler = (request, response) => {
     if ('hijack' in response) response.hijack();
     const raw = 'hijack' in response ? response.raw : response;
     load()
       .then((listener) => listener('rawHeaders' in request ? request : request.raw, raw))
       .catch((error) => raw.destroy(error));
   };
+  return handler;
 }

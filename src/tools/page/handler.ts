@@ -27,7 +27,7 @@ const commonHeaders = {
 };
 
 /** Returns a handler that serves the dashboard for an observer or a peer. It needs no cleanup. */
-export function pageHandler(view: MeshView, access: Access = {}): RequestListener {
+export function pageHandler(view: MeshView, access: Access): RequestListener {
   const feed = new Feed(view);
   const guard = new Guard(access);
   return async (request, response) => {

@@ -18,6 +18,8 @@ export async function pageBehindNginx(): Promise<void> {
   const plain = await site.serve(peer.page());
   const trusting = await site.serve(peer.page({ trustLoopback: true }));
   const guarded = await site.serve(peer.page({ password }));
+  const page = (await site.start('b')).page();
+  const application = await site.serve((request, response) => page(request, response));
   const [port] = await freePorts(1);
   const server = `server {
     listen 127.0.0.1:${port};
@@ -26,6 +28,7 @@ export async function pageBehindNginx(): Promise<void> {
     location /marked { proxy_pass ${trusting}/; proxy_set_header X-Forwarded-For $remote_addr; }
     location /plain { proxy_pass ${plain}/; }
     location /unmarked { proxy_pass ${guarded}/; }
+    location /mounted { proxy_pass ${application}/; }
   }`;
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-nginx-'));
   const file = join(folder, 'nginx.conf');
@@ -42,6 +45,7 @@ export async function pageBehindNginx(): Promise<void> {
       const answer = await fetch(`${url}/${path}?data`, { headers: signIn(key) });
       assert.match(await answer.text(), /"from":"a"/);
     }
+    assert.equal((await fetch(`${url}/mounted?data`)).status, 403);
   } finally {
     await site.close();
     nginx.kill();

@@ -2,10 +2,13 @@
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { get, type OutgoingHttpHeaders } from 'node:http';
+import { createServer, get, type OutgoingHttpHeaders } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import express from 'express';
 import fastify from 'fastify';
+import Koa from 'koa';
+import type { PageHandler } from 'lockmesh';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { pauseMs, queueMax } from '../../../src/tools/page/guesses.ts';
 import { Site, secret, signIn } from '../../support/site.ts';
@@ -22,22 +25,66 @@ async function statusOf(url: string, headers: OutgoingHttpHeaders = {}): Promise
   return response.statusCode;
 }
 
-test('runs under a prefix in node:http, Express and Fastify', async () => {
-  const peer = await site.start('orders-1');
-  const app = fastify({ forceCloseConnections: true }).get('/admin/locks', peer.page());
+/** Mounts `page` at /admin/locks in each kind of application, and returns their URLs. */
+async function mountEverywhere(page: PageHandler): Promise<string[]> {
+  const app = fastify({ forceCloseConnections: true }).get('/admin/locks', page);
   onTestFinished(() => app.close());
-  for (const url of [
-    await site.serve(peer.page()),
-    await site.serve(express().use('/admin/locks', peer.page())),
-    await site.serve(express().get('/admin/locks', peer.page())),
+  const koa = new Koa().use((context) => {
+    context.respond = false;
+    page(context.req, context.res);
+  });
+  const unlistened = createServer(page);
+  const origins = [
+    await site.serve((request, response) => page(request, response)),
+    await site.serve((request, response) => unlistened.emit('request', request, response)),
+    await site.serve(express().use('/admin/locks', page)),
+    await site.serve(express().get('/admin/locks', page)),
+    await site.serve(koa.callback()),
     await app.listen({ host: '127.0.0.1', port: 0 }),
-  ]) {
-    const page = await fetch(`${url}/admin/locks`);
+  ];
+  return origins.map((origin) => `${origin}/admin/locks`);
+}
+
+test('runs under a prefix in node:http, Express, Fastify and Koa', async () => {
+  const peer = await site.start('orders-1');
+  const headers = signIn('for the page');
+  for (const url of await mountEverywhere(peer.page({ password: 'for the page' }))) {
+    const page = await fetch(url, { headers });
     expect(await page.text()).toContain('Includes Preact. The MIT License');
     expect(page.headers.get('Content-Security-Policy')).toMatch(/^default-src 'none'(?!.*unsafe)/);
-    const data = await fetch(`${url}/admin/locks?data`);
+    const data = await fetch(`${url}?data`, { headers });
     expect(await data.json()).toMatchObject({ from: 'orders-1' });
   }
+});
+
+test('in an application, needs a password even for a request that looks local', async () => {
+  const peer = await site.start('orders-1');
+  for (const url of await mountEverywhere(peer.page({ password: undefined }))) {
+    for (const answer of [await fetch(url), await fetch(`${url}?data`)]) {
+      expect(answer.status).toBe(403);
+      expect(await answer.text()).toMatch(/mounted in an application.*peer.page\(\{ password/);
+    }
+  }
+});
+
+test('in an application, serves local requests if trustLoopback is set', async () => {
+  const peer = await site.start('orders-1');
+  for (const url of await mountEverywhere(peer.page({ trustLoopback: true }))) {
+    expect((await fetch(`${url}?data`)).status).toBe(200);
+  }
+});
+
+test.each([
+  ['before', 200],
+  ['after', 403],
+])('as the listener %s a different one, responds with %i', async (order, status) => {
+  const listeners = [(await site.start('orders-1')).page(), () => {}];
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  for (const each of order === 'before' ? listeners : listeners.reverse())
+    server.on('request', each);
+  await once(server, 'listening');
+  expect(await statusOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)).toBe(status);
 });
 
 test('loads its code at the first request', () => {
@@ -105,7 +152,7 @@ test.each([
   ['2001:db8::1', 403],
   [undefined, 403],
 ])('without a secret, responds to the remote address %s with %i', async (value, status) => {
-  const page = (await site.start('orders-1')).page();
+  const page = (await site.start('orders-1')).page({ trustLoopback: true });
   const url = await site.serve((request, response) => {
     Object.defineProperty(request.socket, 'remoteAddress', { value });
     page(request, response);

@@ -99,7 +99,8 @@ async function run(stage: Stage, server: Server | null): Promise<boolean> {
   if (server !== null) {
     // The tour replaces every instance, so the main process serves the dashboard.
     const observer = await createObserver({ discover: directory });
-    server.on('request', pageHandler(observer)).once('close', () => observer.close());
+    const page = pageHandler(observer, { trustLoopback: true });
+    server.on('request', page).once('close', () => observer.close());
     printDashboardUrl(server);
   }
   return runTour(stage);
