@@ -3,10 +3,11 @@
  * expires.
  */
 
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Holder, Machine } from '../../support/machine/machine.ts';
+import { peerFilesIn } from '../../support/peer-files.ts';
 import { until } from '../../support/until.ts';
 
 const macOS = { system: 'macOS' } as const;
@@ -43,9 +44,9 @@ describe.runIf(process.platform === 'linux')('on macOS', () => {
       });
       await voter.end('kill');
       expect(await member.ask('hold', 'x')).toBeGreaterThan(token);
-      await until('its files are gone', async () => readdirSync(dirname(file)).length === 2);
+      await until('its files are gone', async () => peerFilesIn(dirname(file)).length === 2);
       await member.ask('close');
-      expect(readdirSync(dirname(file))).toEqual([]);
+      expect(peerFilesIn(dirname(file))).toEqual([]);
     },
   );
 
@@ -53,7 +54,7 @@ describe.runIf(process.platform === 'linux')('on macOS', () => {
     await using machine = new Machine();
     const voter = await machine.start({ system: 'macOS without file locks' });
     const { file } = await voter.ask('state');
-    expect(readdirSync(dirname(file))).toEqual([basename(file)]);
+    expect(peerFilesIn(dirname(file))).toEqual([basename(file)]);
     const member = await machine.start(macOS);
     const token = await voter.ask('hold', 'x');
     expect(await member.ask('isFree', 'x')).toBe(false);

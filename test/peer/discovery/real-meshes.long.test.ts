@@ -1,11 +1,12 @@
 /** Meshes with `discover` on real sockets, in threads and in cluster workers. */
 
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { eventually, soon } from '../../support/eventually.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { peerFilesIn } from '../../support/peer-files.ts';
 import {
   expectOneMesh,
   foundedAt,
@@ -52,7 +53,7 @@ test.each(['files', 'folder'])('a lock stays held if a cleaner deletes the %s', 
   await expectOneMesh([holder, other]);
   const lock = await holder.peer.acquire('x');
   const founded = foundedAt(holder);
-  const names = readdirSync(discover);
+  const names = peerFilesIn(discover);
   if (what === 'folder') rmSync(discover, { recursive: true });
   else for (const name of names) rmSync(join(discover, name));
   // The new peer sees only its own file at first.
@@ -88,7 +89,7 @@ test('20 peers that start together in one directory all get a lock, with no refu
     [],
   );
   await Promise.all(all.map(({ peer }) => peer.close()));
-  expect(readdirSync(discover)).toEqual([]);
+  expect(peerFilesIn(discover)).toEqual([]);
 });
 
 interface Seen {
@@ -119,7 +120,7 @@ test.each(['cluster', 'thread'] as const)('%s: a lock passes on after each kill'
     expect([isEarly, token > last]).toEqual([false, true]);
     [holder, last] = [worker, token];
   }
-  await eventually(() => expect(readdirSync(discover)).toHaveLength(1), soon);
+  await eventually(() => expect(peerFilesIn(discover)).toHaveLength(1), soon);
   await holder?.ask('close');
-  expect(readdirSync(discover)).toEqual([]);
+  expect(peerFilesIn(discover)).toEqual([]);
 });

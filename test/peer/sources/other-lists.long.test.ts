@@ -3,7 +3,7 @@
  * see `--suite set-ups`.
  */
 
-import fs, { chmodSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import fs, { chmodSync, rmSync, symlinkSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { sourceOf } from '../../../src/peer/options/resolve-discovery.ts';
 import { openSource } from '../../../src/peer/sources/open-source.ts';
 import { privateScopeOf } from '../../../src/peer/sources/private-directory.ts';
 import { eventually, soon } from '../../support/eventually.ts';
+import { peerFilesIn } from '../../support/peer-files.ts';
 import { expectOneMesh, foundedAt, startWatched } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { answerLookUps } from './real-sources.ts';
@@ -134,7 +135,7 @@ test('peers that cannot restore their files lose their locks, and later rejoin',
   const all = [await startWatched({ discover }), await startWatched({ discover })];
   const locks = await Promise.all(all.map(({ peer }) => peer.acquire(peer.id)));
   chmodSync(discover, 0o777);
-  for (const file of readdirSync(discover)) rmSync(join(discover, file));
+  for (const file of peerFilesIn(discover)) rmSync(join(discover, file));
   await eventually(() => expect(all.map(foundedAt)).toEqual([null, null]), soon);
   expect(locks.map(({ signal }) => signal.reason?.reason)).toEqual(['restarted', 'restarted']);
   const message = words('cannot recreate its socket file');

@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { build } from 'rolldown';
+import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
 import { crashWithdrawals, freesLock } from '../../support/machine/crash-withdrawals.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
@@ -10,6 +11,9 @@ import type { Changes } from './mutate.ts';
 import type { Failure } from './search.ts';
 
 export async function playCase(check: string, build?: string): Promise<Failure | null> {
+  if (check in clockCorrections) {
+    return (await tokensRise(check, build)) ? null : { check, message: 'A token fell' };
+  }
   if (check in crashWithdrawals) {
     return (await freesLock(check, build)) ? null : { check, message: 'The lock stayed blocked' };
   }

@@ -4,13 +4,14 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, readdirSync, unlinkSync } from 'node:fs';
+import { existsSync, unlinkSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stallBootstrap } from '../../support/machine/exited-voters.ts';
 import { type Holder, type Machine, settled } from '../../support/machine/machine.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
+import { peerFilesIn } from '../../support/peer-files.ts';
 import { until } from '../../support/until.ts';
 
 export type MachineCases = Readonly<Record<string, (machine: Machine) => Promise<void>>>;
@@ -56,9 +57,9 @@ export const ends: MachineCases = {
     const next = await machine.start();
     assert((await next.ask('hold', 'x')) > token);
     printTakeover('all, with the start of Node', since);
-    await until('the old files are gone', async () => readdirSync(machine.folder).length === 1);
+    await until('the old files are gone', async () => peerFilesIn(machine.folder).length === 1);
     await next.ask('close');
-    assert.deepEqual([dials, readdirSync(machine.folder)], [0, []]);
+    assert.deepEqual([dials, peerFilesIn(machine.folder)], [0, []]);
   },
 
   async 'a lock outlasts a bootstrap that a blocked process stalls'(machine) {

@@ -1,0 +1,88 @@
+/** In single-host mode, tokens keep increasing after the clock is set back (rule 13.24). */
+
+import fs, { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { aheadMs, stampAt } from '../../../src/protocol/model/clock.ts';
+import { eventually } from '../../support/eventually.ts';
+import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
+import { createTestPeer, startWatched, untilSettled } from '../../support/real-peers.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+const yearMs = 365 * 86_400_000;
+
+const floorsIn = (directory) => readdirSync(directory).filter((name) => name.endsWith('.floor'));
+const tokenFrom = (peer) => peer.withLock('x', ({ token }) => token);
+
+/** Leaves the file of a peer whose clock was `ms` ahead, and returns its bound. */
+function leaveFloor(directory, ms) {
+  const wall = Date.now() + ms;
+  writeFileSync(join(directory, `${stampAt(wall)}-${wall}.floor`), '');
+  return stampAt(wall);
+}
+
+async function runScript(discover) {
+  const peer = await createTestPeer({ discover });
+  const token = await tokenFrom(peer);
+  await peer.close();
+  return token;
+}
+
+test.each(Object.keys(clockCorrections))('tokens rise across %s', async (name) => {
+  expect(await tokensRise(name)).toBe(true);
+});
+
+test('restarts leave one file, and do not push tokens ahead of the clock', async () => {
+  const discover = temporaryFolder();
+  for (let count = 0; count < 4; count++) {
+    expect(aheadMs(await runScript(discover), Date.now())).toBeLessThanOrEqual(0);
+  }
+  await tokenFrom(await createTestPeer({ discover }));
+  await eventually(() => expect(floorsIn(discover)).toHaveLength(1));
+});
+
+test('restarts add the margin for lost writes only once after a correction', async () => {
+  const discover = temporaryFolder();
+  leaveFloor(discover, yearMs);
+  const tokens = [await runScript(discover), await runScript(discover), await runScript(discover)];
+  expect(aheadMs(tokens[2], 0) - aheadMs(tokens[0], 0)).toBeLessThan(1_000);
+});
+
+test('a mesh whose tokens are years ahead takes new peers without a warning', async () => {
+  const discover = temporaryFolder();
+  let last = leaveFloor(discover, 10 * yearMs);
+  const all = await Promise.all([1, 2, 3].map(() => startWatched({ discover })));
+  const early = await Promise.all(all.map(({ peer }) => tokenFrom(peer)));
+  expect(Math.min(...early)).toBeGreaterThan(last);
+  await untilSettled(all.map(({ peer }) => peer));
+  all.push(await startWatched({ discover }), await startWatched({ discover }));
+  for (const { peer } of all) {
+    const token = await tokenFrom(peer);
+    expect(token).toBeGreaterThan(last);
+    last = token;
+  }
+  expect(all.flatMap(({ warnings }) => warnings)).toEqual([]);
+});
+
+test('a file whose name is no token is ignored', async () => {
+  const discover = temporaryFolder();
+  for (const name of ['99999999999999999-1.floor', 'x.floor']) {
+    writeFileSync(join(discover, name), '');
+  }
+  expect(aheadMs(await runScript(discover), Date.now())).toBeLessThanOrEqual(0);
+});
+
+test('a disk that takes no writes costs no grant, and is logged once', async () => {
+  const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+  const create = vi.spyOn(fs.promises, 'appendFile').mockRejectedValue(full);
+  onTestFinished(() => create.mockRestore());
+  const logger = { debug() {}, info() {}, warn: vi.fn(), error: vi.fn() };
+  const peer = await createTestPeer({ discover: temporaryFolder(), logger });
+  await eventually(async () => {
+    await tokenFrom(peer);
+    expect(create.mock.calls.length).toBeGreaterThan(2);
+  });
+  expect(logger.warn.mock.calls.map(([, message]) => message)).toEqual([
+    expect.stringMatching(/^Cannot keep the latest fencing token in .*no space left on device/),
+  ]);
+});
