@@ -14,6 +14,7 @@ import { isCausedByAbort, workThrew } from './abort-reasons.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
+import { throwIfLazy } from './lazy-results.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
 import { type TurnPacer, throwIfCanceled } from './turn-pacer.ts';
 
@@ -24,8 +25,11 @@ const sampledMax = 1_000;
 const sampledFrames = 5;
 
 export interface RunOptions {
-  /** Whether the callback starts although its lock was just stolen, as Web Locks requires. */
-  readonly startsIfStolen?: boolean;
+  /**
+   * Whether the Web Locks standard applies. The callback then starts although its lock was just
+   * stolen, and may return any value.
+   */
+  readonly isWebLock?: boolean;
   /** Called when the callback has settled, even after a loss. It may release the lock. */
   readonly onSettled?: (outcome: 'succeeded' | 'failed') => void;
 }
@@ -101,8 +105,8 @@ export class CallbackScope {
       // Skip the callback if the lock has ended, because it may have a new holder (rule 6.10).
       lock.grant.endIfExpired();
       const isStolen = end instanceof LockStolenError && this.#context.lifecycle.state === 'open';
-      if (end !== undefined && !(isStolen && options?.startsIfStolen)) return;
-      this.work(lock, () => callback(lock)).then(onSuccess, onFailure);
+      if (end !== undefined && !(isStolen && options?.isWebLock)) return;
+      this.work(lock, () => callback(lock), options).then(onSuccess, onFailure);
     });
   }
 
@@ -110,12 +114,18 @@ export class CallbackScope {
    * Runs a callback to completion. It also counts as work under the locks of the enclosing
    * callbacks, because they stop waiting for it when the peer closes.
    */
-  async work<T>({ grant }: HeldLock, callback: () => T): Promise<Awaited<T>> {
+  async work<T>(
+    { grant, names }: HeldLock,
+    callback: () => T,
+    options?: RunOptions,
+  ): Promise<Awaited<T>> {
     const outer = this.around();
     grant.beginWork();
     for (const each of outer) each.beginWork();
     try {
-      return await runHolding(this, grant, callback);
+      const result = await runHolding(this, grant, callback);
+      if (!options?.isWebLock) throwIfLazy(result, names);
+      return result;
     } finally {
       grant.endWork();
       for (const each of outer) each.endWork();

@@ -49,7 +49,7 @@ export class WebLocks implements Locks {
         holding: raw.holding,
         callback,
         ifBusy: ifAvailable ? () => callback(null) : undefined,
-        startsIfStolen: true,
+        isWebLock: true,
         callSite,
       });
     });

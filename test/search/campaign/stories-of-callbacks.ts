@@ -36,6 +36,22 @@ export const storiesOfCallbacks: Readonly<Record<string, Story>> = {
     },
   },
 
+  'each kind of callback returns a generator': {
+    faults: calm,
+    mesh: three,
+    async play(run, [node]) {
+      async function* work(lock: Lock): AsyncGenerator<boolean> {
+        yield lock.held;
+      }
+      for (const [form, call] of Object.entries(forms)) {
+        const [outcome] = await node.run(({ peer }) => Promise.allSettled([call(peer, work)]));
+        const isRejected = outcome.status === 'rejected' && outcome.reason instanceof TypeError;
+        const message = `${form} ${isRejected ? 'rejects' : 'does not reject'} a generator`;
+        run.check('callbacks', isRejected === (form !== 'locks.request'), message);
+      }
+    },
+  },
+
   'one of two overlapping singleton runs throws': {
     faults: calm,
     mesh: three,
