@@ -34,8 +34,9 @@ import {
   startErrorOf,
 } from './directory-checks.ts';
 import { nextTurn } from './lookup-timing.ts';
-import { releaseDirectoryWarning } from './release-directory.ts';
+import { findReleaseDirectory } from './release-directory.ts';
 import { realPathOf } from './system-files.ts';
+import { checkShared } from './unshared-directory.ts';
 
 /** libuv's UV_FS_O_EXLOCK. Node passes this flag through, but does not define it. */
 const exclusiveAccess = 0x1000_0000;
@@ -101,7 +102,7 @@ export class PipeDirectory implements DiscoverySource, SocketFiles {
       this.#checkLocal(this.#path);
       makeDirectory(this.#path, this.#path);
       this.#checkLocal(realPathOf(this.#path));
-      this.#warning = releaseDirectoryWarning(this.#path);
+      this.#warning = checkShared(this.#path, [findReleaseDirectory(this.#path)]);
       pipe = await open(pipeOf(name));
       const release = this.#hold(name);
       return {

@@ -4,8 +4,11 @@
  */
 
 import { statfsSync } from 'node:fs';
-import { printable } from '../api/printable.ts';
+import { hostname } from 'node:os';
+import { basename } from 'node:path';
+import { isOneOfWorkers } from '../options/cluster-worker.ts';
 import { readProc, realPathOf } from './system-files.ts';
+import type { Unshared } from './unshared-directory.ts';
 
 /** A line of /proc/self/mountinfo. */
 interface Mount {
@@ -44,23 +47,28 @@ const explanations = {
     `its own mesh, so two instances could hold the same lock. ${containerFix}`,
 };
 
-/**
- * Returns a warning if the directory is private. That is not an error, because the workers of one
- * service or pod can still share it.
- */
-export function privateDirectoryWarning(directory: string): string | undefined {
+export function findPrivateDirectory(directory: string): Unshared | undefined {
   if (statfsSync(directory).type === dockerDesktop) {
-    return (
-      `The discovery directory ${printable(directory)} is a Docker Desktop bind mount, which ` +
-      'does not share socket files with the host. Instances on the host will form a separate ' +
-      'mesh, so two instances could hold the same lock. Either run all instances in containers ' +
-      'that share one named volume, or run them all on the host.'
-    );
+    const fault =
+      'is a Docker Desktop bind mount, which does not share socket files with the host. ' +
+      'Instances on the host will form a separate mesh, so two instances could hold the same ' +
+      'lock. Either run all instances in containers that share one named volume, or run them ' +
+      'all on the host.';
+    // The containers do share it with each other.
+    return { fault, isTolerated: true };
   }
   const scope = privateScopeOf(realPathOf(directory), readProc('self/mountinfo'), process.env);
   if (scope === null) return undefined;
-  const what = `The discovery directory ${printable(directory)} is private to this ${scope}`;
-  return `${what}, ${explanations[scope]}`;
+  const fault = `is private to this ${scope}, ${explanations[scope]}`;
+  // From inside, the only container or pod looks like one of several replicas. A directory that is
+  // named after the host says that it is private on purpose.
+  if (basename(directory) === hostname()) return { fault, isTolerated: true };
+  const ownFix =
+    `If only this ${scope} needs these locks, name the directory after the host, as in ` +
+    "discover: '~/.billing-locks/' + os.hostname().";
+  // The workers of a service share its /tmp. Unlike a different container, a different unit sees
+  // their listeners, and so does not bootstrap.
+  return { fault: `${fault} ${ownFix}`, isTolerated: scope === 'service' && isOneOfWorkers() };
 }
 
 /**

@@ -47,8 +47,9 @@ import {
 } from './directory-listeners.ts';
 import type { ExitProof } from './exit-proof.ts';
 import { nextTurn } from './lookup-timing.ts';
-import { privateDirectoryWarning } from './private-directory.ts';
-import { releaseDirectoryWarning } from './release-directory.ts';
+import { findPrivateDirectory } from './private-directory.ts';
+import { findReleaseDirectory } from './release-directory.ts';
+import { checkShared } from './unshared-directory.ts';
 
 /** A socket file is created under a temporary name, and renamed once it accepts connections. */
 const temporaryName = /^[\da-f]{10}\.temp$/;
@@ -206,7 +207,8 @@ export class SocketDirectory implements DiscoverySource, SocketFiles {
       checkPath(this.#path, this.#name);
       await own.keep();
       this.#removeLeftOvers();
-      this.#warning = privateDirectoryWarning(this.#path) ?? releaseDirectoryWarning(this.#path);
+      const findings = [findPrivateDirectory(this.#path), findReleaseDirectory(this.#path)];
+      this.#warning = checkShared(this.#path, findings);
     } catch (error) {
       await own.close();
       throw startErrorOf(this.#path, error);

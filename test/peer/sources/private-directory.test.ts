@@ -1,5 +1,5 @@
 /**
- * A directory that other containers cannot see causes a warning, unless there is probably only one
+ * A directory that other containers cannot see is detected, unless there is probably only one
  * container.
  */
 

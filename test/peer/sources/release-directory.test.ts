@@ -1,9 +1,9 @@
-/** A discovery directory that changes with each release causes a warning. */
+/** A discovery directory that changes with each release is detected. */
 
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { releaseDirectoryWarning } from '../../../src/peer/sources/release-directory.ts';
+import { findReleaseDirectory } from '../../../src/peer/sources/release-directory.ts';
 import { isWindows } from '../../support/systems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -32,7 +32,7 @@ test.skipIf(isWindows).each([
   ['deploys/a3f9c2e', 'deploys/shared/locks', false],
   ['feedback', 'current/locks', false],
   ['source', 'current/locks', false],
-])('if current points to %s, %s causes a warning: %s', (target, directory, warns) => {
+])('if current points to %s, %s is inside a release: %s', (target, directory, isInside) => {
   const root = temporaryFolder();
   for (const name of [target, 'releases/2', 'shared']) {
     mkdirSync(join(root, name), { recursive: true });
@@ -41,5 +41,5 @@ test.skipIf(isWindows).each([
   symlinkSync(target, join(root, 'current'));
   symlinkSync(join(root, 'shared'), join(root, target, 'linked'));
   mkdirSync(join(root, directory), { recursive: true });
-  expect(releaseDirectoryWarning(join(root, directory)) !== undefined).toBe(warns);
+  expect(findReleaseDirectory(join(root, directory)) !== undefined).toBe(isInside);
 });

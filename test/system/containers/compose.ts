@@ -31,10 +31,21 @@ export async function untouchedCompose(): Promise<void> {
   }
 }
 
-export function withoutVolume(): Promise<void> {
+export async function withoutVolume(): Promise<void> {
+  await sh('docker build --tag alone .');
+  const run = 'docker run --rm --hostname web-1 -e LOCKMESH_DISCOVER';
+  await assert.rejects(
+    sh(`${run}=/var/lib/billing alone`),
+    /private to this container.*ERR_CONFIG/s,
+  );
+  await sh(`${run}=/var/lib/billing/web-1 alone node --input-type=module -e '${migration}'`);
+}
+
+export function outsideProduction(): Promise<void> {
   return Service.use(async ({ logbook, mount }) => {
     await sh('docker build --tag alone .');
-    const run = `docker run -d -v ${mount}:/probe -e LOCKMESH_DISCOVER=/var/lib/billing alone`;
+    const env = '-e LOCKMESH_DISCOVER=/var/lib/billing -e NODE_ENV=staging -e K_SERVICE=billing';
+    const run = `docker run -d -v ${mount}:/probe ${env} alone`;
     const containers = [await sh(run), await sh(run)];
     try {
       await logbook.until('both containers take locks', () => {
