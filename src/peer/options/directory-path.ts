@@ -20,7 +20,7 @@ export function directoryPathOf(text: string): string {
     const wanted = 'a POSIX path that starts with / or ~/ (such as ~/.billing-locks)';
     throwInvalidOption('discover', wanted, `the Windows path ${describeValue(text)}`);
   }
-  const path = text.replace(/^~/, () => homeFor(text));
+  const path = text.replace(/^~/, () => homeFor('discover', text));
   if (!isFullyQualified(path)) {
     const wanted = 'a path that starts with a drive letter or ~/ (such as ~/.billing-locks)';
     throwInvalidOption(
@@ -51,7 +51,8 @@ function isFullyQualified(path: string): boolean {
   return /^([a-z]:[\\/]|[\\/]{2}[^\\/]+[\\/]+[^\\/])/i.test(path);
 }
 
-function homeFor(text: string): string {
+/** Returns the home directory, for the `~` in the value `text` of the option `field`. */
+export function homeFor(field: string, text: string): string {
   let found: string;
   try {
     const home = homedir();
@@ -64,5 +65,5 @@ function homeFor(text: string): string {
   const fix =
     `Cannot expand ~ because the home directory is ${found}. To fix this, either set ` +
     `${variable} to an absolute path or replace ~ with the full path`;
-  return throwInvalidOption('discover', 'an absolute path', `${describeValue(text)}. ${fix}`);
+  return throwInvalidOption(field, 'an absolute path', `${describeValue(text)}. ${fix}`);
 }

@@ -3,7 +3,6 @@
  * the defaults.
  */
 
-import { resolve } from 'node:path';
 import { Writable } from 'node:stream';
 import { votersMax } from '../../protocol/model/configuration.ts';
 import { isPeerId, type PeerId, peerId } from '../../protocol/model/ids.ts';
@@ -39,6 +38,7 @@ import {
   resolveDiscoveryListen,
 } from './resolve-discovery.ts';
 import { type MeshFingerprint, meshOf } from './resolve-mesh.ts';
+import { stateFileOf } from './state-file-path.ts';
 import { describeUrl, voterUrlOf } from './voter-url.ts';
 import { fromWinston, isWinston } from './winston.ts';
 
@@ -142,7 +142,7 @@ export function resolveOptions(
     queryScope: queryScopeOf(raw),
     maxClockAheadMs: maxClockAheadOf(raw),
     deadlockProbeMs: deadlockProbeOf(raw),
-    stateFile: stateFileOf(raw),
+    stateFile: stateFileOf(raw.stateFile),
     logger: loggerOf(raw),
     trace: traceOf(raw),
     ...limitsOf(raw),
@@ -252,13 +252,6 @@ function maxClockAheadOf(raw: RawOptions): number {
 function queryScopeOf({ queryScope = 'local' }: RawOptions): QueryScope {
   if (queryScope === 'local' || queryScope === 'mesh') return queryScope;
   return throwInvalidOption('queryScope', "'local' or 'mesh'", describeValue(queryScope));
-}
-
-function stateFileOf({ stateFile: path }: RawOptions): string | null {
-  if (path === undefined) return null;
-  // Resolve the path now, because the program may change its working directory.
-  if (typeof path === 'string' && path !== '') return resolve(path);
-  return throwInvalidOption('stateFile', 'a file path', describeValue(path));
 }
 
 function loggerOf({ logger }: RawOptions): Logger | false | null {

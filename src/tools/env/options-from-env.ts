@@ -107,7 +107,7 @@ import { votersFromEnv } from './voters-from-env.ts';
  * - An empty variable or an empty list entry. To use the default, unset the variable.
  * - Text that a shell or template should have removed or expanded: quotes, a `# comment`, `~/`,
  *   `$HOME`, `${NAME}`, `undefined` or `<no value>`. Note that `docker --env-file` does not strip
- *   quotes. Only `LOCKMESH_DISCOVER` may start with `~/`.
+ *   quotes. Only `LOCKMESH_DISCOVER` and `LOCKMESH_STATE_FILE` may start with `~/`.
  * - An ambiguous number, such as `100.000` or `0,05`.
  * - A variable name that `node --env-file` has parsed incorrectly, so that the name includes a
  *   byte-order mark or the previous line of the env file.

@@ -159,7 +159,11 @@ export function parsePath(text: string, variable: string): string {
  */
 export function parseSource(text: string, variable: string): string {
   if (!/[/\\]/.test(text) || text.startsWith('kubernetes:')) return text;
-  // A leading ~ is allowed, because the peer expands it to the home directory.
+  return parseHomePath(text, variable);
+}
+
+/** Validates a path that may start with `~/`, which the peer expands to the home directory. */
+export function parseHomePath(text: string, variable: string): string {
   parsePath(text.replace(/^~(?=[/\\])/, ''), variable);
   return text;
 }

@@ -10,8 +10,8 @@ import {
   type Parser,
   parseBoolean,
   parseDuration,
+  parseHomePath,
   parseNumber,
-  parsePath,
   parseSource,
   parseTrace,
   parseWord,
@@ -44,7 +44,7 @@ export const plainOptions: Readonly<Record<PlainOption, Parser>> = {
   queryScope: parseWord,
   quorum: parseNumber,
   replicas: parseNumber,
-  stateFile: parsePath,
+  stateFile: parseHomePath,
   trace: parseTrace,
   zone: String,
 };

@@ -27,7 +27,7 @@ test.each<[PeerOptions, string[]]>([
   [{ discover: undefined, secret, id: 'local', voters: { local: '' } }, []],
   [optionsFromEnv({ secret }, { LOCKMESH_VOTERS: 'alone' }), []],
   [{ id: 'c', members: true, voters: { local: 'ws://a', b: 'ws://b' } }, ['mesh-options']],
-  [{ stateFile: '~/.billing/state' }, ['state-file']],
+  [{ stateFile: '~/.billing/state' }, []],
   [{ stateFile: '/var/lib/billing/state~' }, []],
   [{ discover, secret }, []],
   [{ discover: 'tasks.billing:7400', secret }, ['isolated']],

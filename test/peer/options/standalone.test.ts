@@ -4,6 +4,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { unsafeSetupCases } from './unsafe-setup-cases.ts';
 
 const secret = '5be1f0c2a7d94e38b6015c9f7a2d8e43';
 const alone = { LOCKMESH_VOTERS: 'alone' };
@@ -16,6 +17,8 @@ async function takeLock(options?: PeerOptions): Promise<string> {
   await using peer = await createPeer(options);
   return await peer.withLock('invoice:42', () => 'held');
 }
+
+test.each(Object.entries(unsafeSetupCases))('%s', (_, run) => run());
 
 test.each<[object, string]>([
   [{ discover: undefined }, 'discover'],

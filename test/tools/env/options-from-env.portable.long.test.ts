@@ -107,7 +107,7 @@ test.each<[Environment, string]>([
   [{ MAX_CLOCK_DRIFT: '0,05' }, 'a period for decimals'],
   [{ LISTEN_HOST: '0.0.0.0:7400' }, 'without a scheme, port or brackets'],
   [{ MESH: 'undefined' }, 'placeholder'],
-  [{ STATE_FILE: '~/state' }, 'Use the full path'],
+  [{ STATE_FILE: '~ann/state' }, 'Use the full path'],
   [{ STATE_FILE: '$HOME/state' }, 'Use the full path'],
   [{ STATE_FILE: '/var/lib/$POD/state' }, 'Use the full path'],
   [{ STATE_FILE: '%APPDATA%\\state' }, 'Use the full path'],

@@ -1,0 +1,37 @@
+/**
+ * Setups that could give a lock two holders or lower a token. The cases do not use Vitest, so that
+ * the mutation runner can run them too.
+ */
+
+import { equal, throws } from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { checkStandalone } from '../../../src/peer/options/standalone.ts';
+import { stateFileOf } from '../../../src/peer/options/state-file-path.ts';
+import { findReleaseDirectory } from '../../../src/peer/sources/release-directory.ts';
+import { checkShared } from '../../../src/peer/sources/unshared-directory.ts';
+import { failureIn } from '../../search/mutation/search.ts';
+
+export const unsafeSetupCases: Readonly<Record<string, () => void>> = {
+  'an undefined discover is rejected': () => {
+    throws(() => checkStandalone({ discover: undefined }), { code: 'ERR_CONFIG' });
+  },
+  'production rejects a directory in one release': () => {
+    const root = realpathSync(mkdtempSync(join(tmpdir(), 'lockmesh-')));
+    const directory = join(root, 'releases/1/locks');
+    try {
+      mkdirSync(directory, { recursive: true });
+      symlinkSync(join(root, 'releases/1'), join(root, 'current'), 'junction');
+      const findings = [findReleaseDirectory(directory)];
+      throws(() => checkShared(directory, findings, { NODE_ENV: 'production' }), /the release/);
+    } finally {
+      rmSync(root, { recursive: true });
+    }
+  },
+  'a state file under ~/ is in the home directory': () => {
+    equal(stateFileOf('~/.billing/state'), join(homedir(), '.billing/state'));
+  },
+};
+
+export const failureOf: ReturnType<typeof failureIn> = failureIn(unsafeSetupCases);
