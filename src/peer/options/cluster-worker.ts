@@ -11,9 +11,14 @@ export function isClusterWorker(): boolean {
 
 /** Returns whether node:cluster or PM2 runs this process as one of several copies of a program. */
 export function isOneOfWorkers(): boolean {
+  if (isClusterWorker()) return true;
   // PM2's fork mode does not use node:cluster, but passes the app's settings in the environment.
-  const { exec_mode: mode, instances } = process.env;
-  return isClusterWorker() || (mode === 'fork_mode' && Number(instances) > 1);
+  const { exec_mode: mode, instances, pm_exec_path: script } = process.env;
+  // The app's child processes, such as tests, inherit that environment. For an ES module, the main
+  // module is PM2's own wrapper.
+  const [, main = ''] = process.argv;
+  const isApp = main === script || main.includes('ProcessContainerFork');
+  return mode === 'fork_mode' && Number(instances) > 1 && isApp;
 }
 
 /** In a cluster worker, appends the fix to a message about a port that voters may be sharing. */

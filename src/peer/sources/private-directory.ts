@@ -32,7 +32,7 @@ const dockerDesktop = 0x6a656a63;
 
 const containerFix =
   'Set the "discover" option to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run ' +
-  'on one host, you can instead mount the same host directory in each container.';
+  'on one host, you can instead mount the same volume or host directory in each container.';
 
 const explanations = {
   service:

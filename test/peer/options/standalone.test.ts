@@ -4,6 +4,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { runUnderPm2 } from '../../support/pm2-instance.ts';
 import { unsafeSetupCases } from './unsafe-setup-cases.ts';
 
 const secret = '5be1f0c2a7d94e38b6015c9f7a2d8e43';
@@ -57,24 +58,27 @@ test('LOCKMESH_VOTERS=alone permits an undefined discover', async () => {
 });
 
 describe("in PM2's fork mode", () => {
-  function runAs(instances: string): void {
-    vi.stubEnv('exec_mode', 'fork_mode');
-    vi.stubEnv('instances', instances);
-  }
+  test.each([undefined, '/opt/pm2/lib/ProcessContainerFork.js'])(
+    'one of several instances needs discover, with the wrapper %s',
+    async (main) => {
+      runUnderPm2(2, main);
+      const message = expect.stringContaining('PM2 worker');
+      await expect(createPeer()).rejects.toMatchObject({ code: 'ERR_CONFIG', message });
+    },
+  );
 
-  test('one of several instances needs discover', async () => {
-    runAs('2');
-    const message = expect.stringContaining('PM2 worker');
-    await expect(createPeer()).rejects.toMatchObject({ code: 'ERR_CONFIG', message });
+  test('a script that an instance has started takes a lock', async () => {
+    runUnderPm2(2, '/srv/billing/script.js');
+    expect(await takeLock()).toBe('held');
   });
 
   test('the only instance takes a lock', async () => {
-    runAs('1');
+    runUnderPm2(1);
     expect(await takeLock()).toBe('held');
   });
 
   test('an instance with LOCKMESH_VOTERS=alone takes a lock', async () => {
-    runAs('2');
+    runUnderPm2(2);
     expect(await takeLock(optionsFromEnv({}, alone))).toBe('held');
   });
 });

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/create-peer.ts';
+import { runUnderPm2 } from '../../support/pm2-instance.ts';
 import { isWindows } from '../../support/systems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -36,11 +37,6 @@ function mountAs(mountinfo: string): void {
   syncBuiltinESMExports();
 }
 
-function runAsWorker(): void {
-  vi.stubEnv('exec_mode', 'fork_mode');
-  vi.stubEnv('instances', '2');
-}
-
 async function expectRejection(discover: string, text: RegExp): Promise<void> {
   const error = { code: 'ERR_CONFIG', field: 'discover', message: expect.stringMatching(text) };
   await expect(createPeer({ discover, logger: false })).rejects.toMatchObject(error);
@@ -68,7 +64,7 @@ describe.runIf(process.platform === 'linux').each([
   });
 
   test('is rejected in a worker, which cannot tell whether there are replicas', async () => {
-    runAsWorker();
+    runUnderPm2(2);
     await expectRejection(join(root, 'locks'), /is private to this/);
   });
 
@@ -91,7 +87,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     const discover = join(root, 'locks');
     mountAs(`${disk}2 1 8:1 /tmp/systemd-private-1-billing.service-a/tmp /tmp rw - ext4 x rw\n`);
     await expectRejection(discover, /private to this service.*home directory/);
-    runAsWorker();
+    runUnderPm2(2);
     await expectOneHolder(discover);
   });
 });
