@@ -52,7 +52,10 @@ test.each([
   ['169.254.172.2', 'localhost', { blocker: words('(interface eth1)') }],
   ['10.0.0.9', 'localhost', { blocker: words('set listen.host to 10.0.0.9') }],
   ['10.0.0.9', '10.0.0.9', {}],
-  ['127.0.0.1', 'localhost', { warning: words('set listen.host to 127.0.0.1') }],
+  ['127.0.0.1', 'localhost', { blocker: words('set listen.host to 127.0.0.1') }],
+  ['127.0.0.1 10.0.0.3', 'localhost', { blocker: words('only at 127.0.0.1:7400') }],
+  ['127.0.0.1 172.17.0.1', 'localhost', { blocker: words('only at 127.0.0.1:7400') }],
+  ['127.0.0.1 10.0.0.2', 'localhost', {}],
   ['127.0.0.1', '127.0.0.1', {}],
 ])('the result when a function lists %s and the listener is on %s', async (ips, host, faults) => {
   const list = ips.split(' ').map((ip) => `${ip}:7400`);

@@ -74,8 +74,10 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
   },
 
   'loopback once for all machines': async (lab) => {
-    const taker = await lab.start({ ...network, list: ['127.0.0.1:7400'] }).then(holds);
-    await lab.explains(taker, /set listen.host to 127.0.0.1/, ownPort);
+    const options = { ...network, list: ['127.0.0.1:7400'] };
+    await lab.explains(await lab.start(options), /set listen.host to 127.0.0.1/, ownPort);
+    await lab.start({ ...options, listen: { host: '127.0.0.1', port: 7400 } }).then(holds);
+    await lab.hasHolders(1);
   },
 
   "the address of Docker's bridge": (lab) => commonAddress(lab, 'docker0'),
