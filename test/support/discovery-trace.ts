@@ -12,6 +12,7 @@
  *     stopped a b                   Kubernetes reports that these containers are not running
  *     partly a                      a different container runs in the stopped pod a
  *     booting a b                   Kubernetes reports that these containers have just restarted
+ *     new a b                       Kubernetes reports that these pods have just started
  *     obstacle a · clear a          add or remove a bootstrap blocker in a's lookup results
  *     fail a [no]                   a's lookups fail; with `no`, they succeed again
  *
@@ -67,7 +68,7 @@ import type {
   OwnState,
 } from '../../src/protocol/discovery/own-state.ts';
 import { kubernetes, network, singleHost } from '../../src/protocol/discovery/platform.ts';
-import { noPods } from '../../src/protocol/discovery/pod-facts.ts';
+import { type BootingContainer, noPods } from '../../src/protocol/discovery/pod-facts.ts';
 import type {
   BootstrappedMesh,
   LinkedNote,
@@ -158,7 +159,7 @@ class Player {
   #extra: readonly string[] = [];
   #stopped: readonly string[] = [];
   #partlyRunning: readonly string[] = [];
-  #booting: readonly { address: string; startedAt: number }[] = [];
+  #booting: readonly BootingContainer[] = [];
   #mute: readonly string[] = [];
   readonly #muted: (() => void)[] = [];
   #lines: string[] = [];
@@ -194,8 +195,7 @@ class Player {
     else if (command === 'late') this.#readLate(id, this.#peer(more));
     else if (command === 'mute') this.#mute = words;
     else if (command === 'answer') for (const answer of this.#muted.splice(0)) answer();
-    else if (command === 'booting')
-      this.#booting = words.map((address) => ({ address, startedAt: this.#now }));
+    else if (command === 'booting' || command === 'new') this.#boot(words, command !== 'new');
     else if (command === 'successor') return [`${this.#peers.get(id)?.discovery.successor}`];
     else if (command === 'crash') this.#crash(id);
     else if (command === 'list' && !words.includes('for')) this.#list = words;
@@ -354,6 +354,10 @@ class Player {
     };
     const state = { origin: ++this.#meshes, epoch: 1, configuration, ballot: 0, target: null };
     return { foundedAt: this.#now, state };
+  }
+
+  #boot(addresses: readonly string[], isRestart: boolean): void {
+    this.#booting = addresses.map((address) => ({ address, startedAt: this.#now, isRestart }));
   }
 
   #moveVote({ id, mesh }: Peer): void {

@@ -111,7 +111,7 @@ function readPod({ metadata, spec, status }: PodObject, port: number): HostedPod
 }
 
 /** Order of precedence if several containers declare the port. */
-const safestFirst: readonly ContainerState[] = ['running', 'restarted', 'stopped'];
+const safestFirst: readonly ContainerState[] = ['running', 'new', 'restarted', 'stopped'];
 
 function stateOf(
   { name, readinessProbe }: Validated<typeof isContainer>,
@@ -120,14 +120,15 @@ function stateOf(
   const { lastState, ready, state } = statuses.find((status) => status.name === name) ?? {};
   // Count a container as running if it has no status, or if the kubelet has only lost track of it.
   const end = state?.terminated ?? lastState?.terminated;
-  if (end?.reason === 'ContainerStatusUnknown') return 'running';
-  if (state?.waiting || state?.terminated) return 'stopped';
+  if (!state || end?.reason === 'ContainerStatusUnknown') return 'running';
+  if (state.waiting || state.terminated) return 'stopped';
   // `Pod.startedAt` is the latest start of any container. If a sidecar started after this
-  // container, returning `restarted` would make an old restart look recent.
-  const startedAt = timeOf(state?.running?.startedAt) ?? 0;
+  // container, returning `new` or `restarted` would make an old start look recent.
+  const startedAt = timeOf(state.running?.startedAt) ?? 0;
   if (startsOf(statuses).some((other) => other > startedAt)) return 'running';
   // Without a readiness probe, `ready` is true from the start and proves nothing.
-  return end && !(ready && readinessProbe) ? 'restarted' : 'running';
+  if (ready && readinessProbe) return 'running';
+  return end ? 'restarted' : 'new';
 }
 
 function startsOf(statuses: readonly Validated<typeof isStatus>[]): readonly number[] {

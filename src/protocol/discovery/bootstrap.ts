@@ -33,6 +33,7 @@ import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
 import { type Contact, freshReports, isListed, type Query } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
+import type { BootingContainer } from './pod-facts.ts';
 import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
 import { delayOpeningUntil } from './step-time.ts';
 import { Survivors } from './survivors.ts';
@@ -69,8 +70,8 @@ export interface Survey {
   /** The contacts that `selectAwaited` chose. They exclude this peer. */
   readonly contacts: readonly Contact[];
   readonly stopped: readonly string[];
-  /** The addresses whose refusals a container restart may explain. */
-  readonly booting: readonly string[];
+  /** The containers whose recent start may explain their refusals. */
+  readonly booting: readonly BootingContainer[];
   /** Across hosts, whether this peer is a voter of an old mesh, and so can renew its locks. */
   readonly hasOldVote: boolean;
   readonly holdsLocks: boolean;
@@ -400,8 +401,6 @@ export class Bootstrap {
   #firewallIn({ booting, contacts, now, stopped }: Survey): Progress | null {
     if (!this.#options.platform.hasFirewalls) return null;
     if (hasHiddenRival(contacts, now)) return asking;
-    // A firewall that refuses connections would give each instance its own mesh. This peer and the
-    // responding addresses together must therefore outnumber the refusing addresses (rule 13.8).
     const listed = contacts.filter((it) => isListed(it, now));
     const answering = listed.filter(({ report, result }) => report && result?.kind === 'answers');
     const refusing = listed.filter(({ address, result }) => {
@@ -411,14 +410,35 @@ export class Bootstrap {
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });
-    if (refusing.length <= answering.length) return null;
-    // Container restarts excuse the refusals only in a tie. If most addresses refuse, they may be a
-    // majority behind a firewall, which could bootstrap its own mesh (rule 13.19).
-    const isTie = refusing.length === answering.length + 1;
-    if (isTie && refusing.every(({ address }) => booting.includes(address))) return null;
-    const addresses = refusing.slice(0, namedMax).map(({ address }) => address);
-    const counts = { refusing: refusing.length, listed: listed.length + 1, addresses };
+    const refusers = refusing.map(({ address }) => address);
+    const blocking = this.#unexplained(refusers, answering.length + 1, booting);
+    if (blocking.length === 0) return null;
+    const addresses = blocking.slice(0, namedMax);
+    const counts = { refusing: blocking.length, listed: listed.length + 1, addresses };
     return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
+  }
+
+  /**
+   * Returns the refusing addresses that block the bootstrap. A firewall that refuses connections
+   * would otherwise give each side its own mesh (rules 13.8 and 13.19).
+   *
+   * @param running the number of responding addresses, including this peer
+   */
+  #unexplained(
+    refusing: readonly string[],
+    running: number,
+    booting: readonly BootingContainer[],
+  ): readonly string[] {
+    const containerAt = (address: string) => booting.find((it) => it.address === address);
+    if (refusing.length < running) {
+      // Kubernetes reports every exit, so a running container's refusal proves none. Other sources
+      // may list an exited instance forever, and it must not block every bootstrap.
+      return this.#options.platform.listsPods ? refusing.filter((it) => !containerAt(it)) : [];
+    }
+    // Container restarts excuse the refusals in a tie. If most addresses refuse, they may be a
+    // majority behind a firewall, which bootstraps its own mesh if it runs 0.7.2.
+    const isTie = refusing.length === running;
+    return isTie && refusing.every((it) => containerAt(it)?.isRestart) ? [] : refusing;
   }
 }
 

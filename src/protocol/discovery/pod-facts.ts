@@ -2,13 +2,20 @@
 
 import type { Contacts } from './contacts.ts';
 
+/** A container that has just started, so its peer may not be listening yet (rule 13.19). */
+export interface BootingContainer {
+  readonly address: string;
+  readonly startedAt: number;
+  /** Whether the container has restarted. Otherwise, its pod is new. */
+  readonly isRestart: boolean;
+}
+
 export interface PodFacts {
   /** The listed addresses whose containers are reported as stopped (rule 13.19). */
   readonly stopped: readonly string[];
   /** The stopped addresses whose pods have a different container that runs (rule 13.22). */
   readonly partlyRunning: readonly string[];
-  /** The listed addresses at which a process has just been restarted (rule 13.19). */
-  readonly booting: readonly { readonly address: string; readonly startedAt: number }[];
+  readonly booting: readonly BootingContainer[];
   /** The listed addresses whose processes the platform is about to terminate (rule 13.20). */
   readonly terminating: readonly string[];
   /** This peer's zone, if the platform reports one (rule 13.20). */
@@ -58,12 +65,11 @@ export function mayHideBusyVoter(pods: PodFacts, contacts: Contacts, address: st
 }
 
 /**
- * Returns the addresses whose refusals a container restart explains (rule 13.19).
+ * Returns the containers whose recent start explains their refusals (rule 13.19).
  *
  * @param sinceWall the later of this peer's last quorum and its first listing. A container from
  *   before then may have received a vote or bootstrapped a mesh, which a firewall now hides.
  */
-export function restartedAddresses({ booting }: PodFacts, sinceWall: number): readonly string[] {
-  const later = booting.filter(({ startedAt }) => startedAt + restartSlackMs > sinceWall);
-  return later.map(({ address }) => address);
+export function bootingSince(pods: PodFacts, sinceWall: number): readonly BootingContainer[] {
+  return pods.booting.filter(({ startedAt }) => startedAt + restartSlackMs > sinceWall);
 }

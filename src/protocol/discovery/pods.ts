@@ -31,9 +31,10 @@ export interface Pod {
 }
 
 /**
- * `restarted` means that the container runs after a crash, and has not passed a readiness probe.
+ * A `new` or `restarted` container runs, but has not passed a readiness probe. It is `new` if it
+ * runs for the first time.
  */
-export type ContainerState = 'running' | 'restarted' | 'stopped';
+export type ContainerState = 'running' | 'new' | 'restarted' | 'stopped';
 
 /** The peer that listed the pods. */
 export interface PodReader {
@@ -51,7 +52,7 @@ const roundingMs = 1_000;
 /** The API server's request timeout, and thus the longest that a status can be in transit. */
 export const requestMsMax = 60_000;
 
-/** How long after a container restart the restart can explain a refused connection. */
+/** How long after a container's start that start can explain a refused connection. */
 const bootMsMax = 60_000;
 
 export function evaluatePods(pods: readonly Pod[], reader: PodReader): LookUpResult {
@@ -70,7 +71,8 @@ export function evaluatePods(pods: readonly Pod[], reader: PodReader): LookUpRes
     stopped: whereAll((pod) => pod.container === 'stopped' || (pod === own && isStale(reader))),
     partlyRunning: whereAll((pod) => pod.container === 'stopped' && pod.startedAt !== undefined),
     booting: pods.flatMap(({ addresses: [address = ''], container, startedAt = -Infinity }) => {
-      return container !== null && booting.has(address) ? { address, startedAt } : [];
+      if (container === null || !booting.has(address)) return [];
+      return { address, startedAt, isRestart: container === 'restarted' };
     }),
     terminating: whereAll((pod) => pod.deletedAt !== undefined),
     zone: own?.zone,
@@ -95,12 +97,13 @@ function isStale({ pod, startedAt, wall }: PodReader): boolean {
 }
 
 /**
- * Returns whether a recent restart explains why a pod refuses connections. The restart counts only
+ * Returns whether a recent start explains why a pod refuses connections. That start counts only
  * if it came after the reader's own start, so at most one of the two pods bootstraps behind a
  * firewall (rule 13.19).
  */
 function isBooting({ container, startedAt = -Infinity }: Pod, reader: PodReader): boolean {
-  if (container !== 'restarted' || reader.wall > startedAt + bootMsMax) return false;
+  if (container !== 'new' && container !== 'restarted') return false;
+  if (reader.wall > startedAt + bootMsMax) return false;
   return startedAt > (reader.pod?.startedAt ?? -Infinity);
 }
 

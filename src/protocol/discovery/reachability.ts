@@ -140,20 +140,37 @@ export class Reachability {
 /** Returns the fields of this peer's discovery report that decide who bootstraps (rule 13.4). */
 export function reportLine(
   { contacts, role, wait }: LineView,
-  { leaseMs, platform }: DiscoveryOptions,
+  options: DiscoveryOptions,
   now: number,
 ): Pick<Report, 'firstInLine' | 'leads'> {
   const isInLine = role === 'bootstrapping' || role === 'following';
   // On a single host, all peers reach the same addresses.
-  if (!platform.hasFirewalls || role === 'none') return { leads: isInLine };
-  // A blocked peer lets younger peers try, because they may reach the blocking address.
-  const isBlocked = wait?.code === 'silent-address' && wait.forMs >= leaseMs;
-  const yields = role === 'bootstrapping' && isBlocked && contacts.list.length <= yieldingListMax;
+  if (!options.platform.hasFirewalls || role === 'none') return { leads: isInLine };
+  const yields = role === 'bootstrapping' && shouldYield({ contacts, wait }, options, now);
   const heard = freshReports(contacts.all, now);
   // A peer that too many addresses refuse opens no mesh, so no other may wait for it (rule 13.8).
   const line = heard.filter((report) => report.leads && report.wait?.code !== 'refusing-addresses');
   const firstInLine = line.length > 1 && line.sort(byPlaceInLine)[0]?.address;
   return { leads: isInLine && !yields, ...(firstInLine && { firstInLine }) };
+}
+
+/**
+ * Returns whether an address has blocked a bootstrapping peer for a lease. That peer then lets
+ * younger peers try, because they may reach the address.
+ */
+export function shouldYield(
+  { contacts, wait }: Omit<LineView, 'role'>,
+  { leaseMs, platform }: DiscoveryOptions,
+  now: number,
+): boolean {
+  if (contacts.list.length > yieldingListMax) return false;
+  if (wait?.code === 'silent-address') return wait.forMs >= leaseMs;
+  if (wait?.code !== 'refusing-addresses' || !platform.listsPods) return false;
+  // In a tie, a younger peer must not try, because it may excuse a restart from before this peer's
+  // last quorum (rule 13.19).
+  if (2 * wait.refusing >= wait.listed) return false;
+  const blocking = contacts.all.filter(({ address }) => wait.addresses?.includes(address));
+  return blocking.some(({ result }) => result !== null && now - result.since >= leaseMs);
 }
 
 /**

@@ -83,8 +83,8 @@ export class SimPod {
     const startedAt = starts.length > 0 ? Math.max(...starts) : undefined;
     const main = this.#startedAt.get('main');
     if (main === undefined) return { container: 'stopped', startedAt };
-    const isRestart = this.#starts > 1 && truncate(main) === startedAt;
-    return { container: isRestart ? 'restarted' : 'running', startedAt };
+    if (truncate(main) !== startedAt) return { container: 'running', startedAt };
+    return { container: this.#starts > 1 ? 'restarted' : 'new', startedAt };
   }
 
   #send(status: Status): void {

@@ -7,6 +7,7 @@ import {
   refusingFix,
   unresponsiveFix,
   unresponsivePodFix,
+  withPod,
 } from '../../peer/discovery/explanations.ts';
 import { isSameSource } from '../../peer/discovery/service.ts';
 import type { Pod } from '../../protocol/discovery/pods.ts';
@@ -178,8 +179,9 @@ export function addressFindingsOf(listing: Listing): Finding[] {
   const refusing = closed.filter((address) => !listing.stopped?.includes(address));
   if (refusing.length >= Math.max(1, results.length - closed.length - unresponsive.length)) {
     const count = `${refusing.length} of ${results.length} listed addresses`;
-    const what = `${count} refused the connection: ${formatPeers(refusing)}.`;
-    add('refusing-addresses', what, refusingFix);
+    const where = formatPeers(refusing.map((address) => withPod(address, listing.pods)));
+    const what = `${count} refused the connection: ${where}.`;
+    add('refusing-addresses', what, refusingFix(listing.pods !== undefined));
   }
   return findings;
 }

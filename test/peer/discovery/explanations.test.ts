@@ -53,6 +53,29 @@ test.each<[Wait, Partial<WaitContext>, RegExp]>([
   expect(describeWait(wait, { ...setting, ...more })).toMatch(words);
 });
 
+test('in Kubernetes, the message for a refusal names the pod, and does not say to start it', () => {
+  const source = { kind: 'kubernetes', selector: 'app=a', port: 1 } as const;
+  const pods = [{ name: 'billing-b', addresses: ['b:1'], container: 'running' }] as const;
+  const wait = { ...refusing, refusing: 2, addresses: ['b:1', 'c:1'] };
+  const text = describeWait(wait, { ...setting, source, pods });
+  expect(text).toMatch(/2 of 5 .*: b:1 \(pod billing-b\), c:1\. .*starts its peer.*network policy/);
+  expect(text).not.toMatch(/start them/);
+});
+
+test('the log names the addresses that still refuse once a named one is gone', async () => {
+  const service = new Service();
+  for (const id of 'bcdefg') service.listed.add(id);
+  await service.start('a');
+  await service.world.advance(foundingMs);
+  const own = () => service.warnings.filter(({ type }) => type === 'refusing-addresses');
+  expect(own().map(({ message }) => message)).toEqual([expect.stringContaining('6 of 7')]);
+  const [, first = ''] = /connection: (\w):/.exec(own()[0]?.message ?? '') ?? [];
+  service.listed.delete(first);
+  await service.world.advance(60_000);
+  expect(own()).toHaveLength(2);
+  expect(own()[1]?.message).not.toContain(`${first}:7400`);
+});
+
 test('the first warning names an address that has not responded yet', async () => {
   const service = new Service();
   service.listed.add('b');

@@ -102,6 +102,20 @@ test('a voter and doctor name the pod on a dead node while the mesh works', asyn
   expect((await run(['doctor', '--json', '--discover', discover], api.env)).stdout).toMatch(words);
 });
 
+test('a running pod that refuses blocks a bootstrap, and the log and doctor name it', async () => {
+  const running = [pod(a, { port }), pod(b, { port })];
+  const api = await mockApi(pods(...running, pod(c, { port, name: 'stuck' })));
+  const [first, second] = [await startWatched(at(a)), await startWatched(at(b))];
+  const words = `${c}:${port} (pod stuck)`;
+  await expectNoMesh(first, 'refusing-addresses', words);
+  const { stdout } = await run(['doctor', '--json', '--discover', discover], api.env);
+  expect(JSON.parse(stdout).findings).toContainEqual(
+    expect.objectContaining({ code: 'refusing-addresses', mend: expect.stringContaining(words) }),
+  );
+  api.reply = pods(...running, pod(c, { port, state: 'waiting' }));
+  await expectOneMesh([first, second]);
+});
+
 test('a pod whose release omits the port can lock, stays unready, and reports why', async () => {
   const of = (name: string) => ({ ownerReferences: [{ kind: 'ReplicaSet', name }] });
   const old = pod(a, { port, metadata: of('billing-old') });

@@ -157,6 +157,12 @@ test.each([
   ['its Deployment', ownedBy('ReplicaSet', 'a-b-5d8f'), { workload: 'Deployment a-b' }],
   ['its StatefulSet', ownedBy('StatefulSet', 'a-b'), { workload: 'StatefulSet a-b' }],
   ['no workload for a Job', ownedBy('Job', 'a'), { workload: undefined }],
+  ['a first start', { spec: probed }, { container: 'new' }],
+  [
+    'a ready first start as running',
+    { container: { ready: true }, spec: probed },
+    { container: 'running' },
+  ],
   ['a restart', { container: restart }, { container: 'restarted', startedAt: Date.parse(now) }],
   [
     'a restart without a probe',

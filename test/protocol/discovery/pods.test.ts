@@ -25,9 +25,12 @@ test.each([
   ['a younger container that just restarted', 'restarted', 105_000, 110_000, ['other-1']],
   ['no container of the same age', 'restarted', 100_000, 110_000, []],
   ['no container that restarted over a minute ago', 'restarted', 105_000, 166_000, []],
-  ['no container that started for the first time', 'running', 105_000, 110_000, []],
+  ['a younger container of a new pod', 'new', 105_000, 110_000, ['other-1']],
+  ['no new pod of the same age', 'new', 100_000, 110_000, []],
+  ['no container that has passed a readiness probe', 'running', 105_000, 110_000, []],
 ] as const)('the `booting` list has %s', (_what, container, startedAt, wall, booting) => {
-  const expected = booting.map((address) => ({ address, startedAt }));
+  const isRestart = container === 'restarted';
+  const expected = booting.map((address) => ({ address, startedAt, isRestart }));
   expect(judge({}, [{ container, startedAt }], wall).booting).toEqual(expected);
 });
 

@@ -5,6 +5,7 @@ import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
 import type { SimPod } from '../../../src/sim/world/pods.ts';
 import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { partition } from './firewall.ts';
 import {
   confirm,
   cut,
@@ -274,6 +275,28 @@ async function firewallHidesRestartedVoters(run: DeployedRun): Promise<void> {
   run.sim.heal();
 }
 
+/** A firewall resets the links of two voters, and refuses the other three pods. */
+async function firewallHidesQuorum(run: DeployedRun): Promise<void> {
+  await run.until(() => run.deployment.voters.length === 3, 45);
+  await run.pass(3, 10);
+  const hidden = run.sim.random.shuffled(run.deployment.voters).slice(0, 2);
+  partition(run.sim, hidden, 'reset');
+  await run.pass(60);
+  run.sim.heal();
+}
+
+/** Two voters crash and stay down. A new pod boots slowly beside the three pods that remain. */
+async function newPodBootsSlowly(run: DeployedRun): Promise<void> {
+  await run.until(() => run.deployment.voters.length === 3, 45);
+  const victims = run.deployment.voters.slice(0, 2);
+  const survivors = run.deployment.instances.filter((it) => !victims.includes(it));
+  await run.pass(3, 10);
+  for (const node of victims) run.crash(node, 300_000);
+  await run.pass(1, 3);
+  run.deployment.add({ boot: 50_000 });
+  await firstLock(run, survivors, 30);
+}
+
 /** A firewall separates the oldest of three pods. The other two restart, and are a majority. */
 async function majorityRestartsBehindFirewall(run: DeployedRun): Promise<void> {
   const oldest = run.pick('voter');
@@ -322,12 +345,14 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
   'kubernetes-terminating-without-close': { ...pods(2), severity: 'minor', play: rollWithoutClose },
   'kubernetes-terminating-hidden': { ...pair, play: terminatingVoterIsHidden },
   'kubernetes-status-boots-slowly': { ...pair, play: voterBootsSlowly },
+  'kubernetes-status-new-pod-boots': { ...exact, warm: 5, play: newPodBootsSlowly },
   'kubernetes-status-stopped-and-silent': { ...pair, play: stoppedVoterIsSilent },
   'kubernetes-status-start-is-late': { ...pair, play: (run) => successorCountsAsStopped(run, 0) },
   'kubernetes-status-end-is-late': { ...pair, play: (run) => successorCountsAsStopped(run, 12) },
   'kubernetes-firewall-both-restart': { ...pair, play: (run) => restartBehindFirewall(run, 0) },
   'kubernetes-firewall-late-restart': { ...pair, play: (run) => restartBehindFirewall(run, 20) },
   'kubernetes-firewall-after-restarts': { ...exact, warm: 3, play: firewallHidesRestartedVoters },
+  'kubernetes-firewall-hides-quorum': { ...exact, warm: 5, play: firewallHidesQuorum },
   'kubernetes-firewall-majority-restarts': {
     ...exact,
     warm: 3,
