@@ -10,7 +10,7 @@ import { describeNames, describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { throwInvalid } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
-import { isCausedByAbort, workThrew } from './abort-reasons.ts';
+import { isCausedByAbort } from './abort-reasons.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
@@ -97,7 +97,7 @@ export class CallbackScope {
       const onFailure = (error: unknown): void => {
         stopListening();
         // Tasks that the callback has left running must stop before the release (rule 15.25).
-        lock.abortWork(workThrew(lock.names, error));
+        lock.onWorkThrew(error);
         options?.onSettled?.('failed');
         if (end === undefined) reject(error);
         else this.onLateFailure(lock, error, end);

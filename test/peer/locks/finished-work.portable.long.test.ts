@@ -136,8 +136,8 @@ describe.each(Object.keys(calls))('a failed %s', (kind) => {
     const call = calls[kind](peer, (lock) => locks.push(lock) && outcomes.throws());
     await world.run(errorOf(Promise.resolve(call)));
     await world.settle();
+    expect(locks[0].throwIfLost).toThrow('threw an error');
     expect(locks[0].signal.reason.cause).toBe(failure);
-    expect(() => locks[0].throwIfLost()).toThrow(locks[0].signal.reason);
   });
 
   test('keeps the reason of an earlier loss', async () => {
@@ -170,7 +170,8 @@ describe('singleton runs that share a lock', () => {
   async function overlappingRuns() {
     const { world, a } = await meshOfThree({ lease: 1_000 });
     const runs = [];
-    const work = (lock) => new Promise((resolve, reject) => runs.push({ lock, resolve, reject }));
+    const work = (lock) =>
+      new Promise((resolve, reject) => runs.push({ lock, signal: lock.signal, resolve, reject }));
     const fire = a.singleton('x', work, { per: 'fire', remember: 0 });
     const start = async () => {
       const result = errorOf(fire());
@@ -205,7 +206,7 @@ describe('singleton runs that share a lock', () => {
     a.on('lost', (lock) => lost.push(lock));
     world.network.cut('a', 'b', 'c');
     await world.advance(1_500);
-    const codes = both.map(({ lock }) => lock.signal.reason.code);
+    const codes = both.map(({ signal }) => signal.reason.code);
     expect(codes).toEqual(['ERR_LOCK_LOST', 'ERR_LOCK_LOST']);
     expect(lost.map((lock) => lock === both[1].lock)).toEqual([true]);
   });

@@ -3,37 +3,52 @@
  * needs its own signal: a run that throws must stop its own tasks, and no others (rule 15.25).
  */
 
-import { HeldLock } from '../../locks/held-lock.ts';
+import { workThrew } from '../../locks/abort-reasons.ts';
+import { type Grant, HeldLock } from '../../locks/held-lock.ts';
 import { createController, listen } from '../../runtime/abort-signals.ts';
 import { runHoldingNothing } from '../../runtime/reentrancy.ts';
 
 export class UntimedRunLock extends HeldLock {
-  readonly #controller = createController();
-  readonly #stopListening: (() => void) | null;
+  #controller: AbortController | undefined;
+  #stopListening: (() => void) | null = null;
+  #isDetached = false;
 
-  constructor({ grant, signal }: HeldLock) {
+  constructor(grant: Grant) {
     super(grant);
-    if (signal.aborted) this.abortWork(signal.reason);
-    this.#stopListening = listen(signal, (reason) => this.abortWork(reason));
     // The `lost` event must report an object that the application has received.
     grant.lock = () => this;
   }
 
   override get signal(): AbortSignal {
-    return this.#controller.signal;
+    return this.#ownController().signal;
   }
 
-  override abortWork(reason: unknown): void {
-    runHoldingNothing(() => this.#controller.abort(reason));
+  override onWorkThrew(error: unknown): void {
+    this.#abort(workThrew(this.names, error));
   }
 
   override throwIfLost(): void {
     super.throwIfLost();
-    if (this.signal.aborted) throw this.signal.reason;
+    if (this.#controller?.signal.aborted) throw this.signal.reason;
   }
 
   /** Call this when the run has finished, because later runs may hold the grant indefinitely. */
   detach(): void {
+    this.#isDetached = true;
     this.#stopListening?.();
+  }
+
+  /** Creates the controller on first use. It follows the grant's signal while the run lasts. */
+  #ownController(): AbortController {
+    if (this.#controller !== undefined) return this.#controller;
+    this.#controller = createController();
+    const shared = super.signal;
+    if (shared.aborted) this.#abort(shared.reason);
+    else if (!this.#isDetached) this.#stopListening = listen(shared, (it) => this.#abort(it));
+    return this.#controller;
+  }
+
+  #abort(reason: unknown): void {
+    runHoldingNothing(() => this.#ownController().abort(reason));
   }
 }
