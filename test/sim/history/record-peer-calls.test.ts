@@ -21,13 +21,17 @@ test('tryAcquireAny records the name that it acquired, or a busy result', async 
   expect(checkHistory(recorder.operations, { model: 'fenced', strict: true }).verdict).toBe('ok');
 });
 
-test('withLock records a release, and aborts the signal of failed work first', async () => {
+test.each([
+  ['withLock', (peer, work) => peer.withLock(['x', 'y'], work)],
+  ['locks.request', (peer, work) => peer.locks.request('x', work)],
+  ['a semaphore', (peer, work) => peer.semaphore('x', 1).request(work)],
+])('%s records a release, and aborts the signal of failed work first', async (_kind, call) => {
   const { world, a, recorded, recorder } = await recordedMesh();
-  expect(await world.run(recorded.withLock(['x', 'y'], () => 'done'))).toBe('done');
+  expect(await world.run(call(recorded, () => 'done'))).toBe('done');
   const heldAtAbort: number[] = [];
-  const failed = recorded.withLock('x', ({ signal }) => {
+  const failed = call(recorded, ({ signal }) => {
     signal.addEventListener('abort', () => heldAtAbort.push(a.status().held));
-    throw new Error('The work fails');
+    throw new TypeError('The work fails');
   });
   await expect(world.run(failed)).rejects.toThrow('The work fails');
   expect(heldAtAbort).toEqual([1]);
