@@ -331,7 +331,7 @@ export class OverloadedError extends LockmeshError {
  * should restart the process.
  *
  * This error is also used as the abort `reason` for the `peer.closing` signal, and for the `signal`
- * of any lock that `close()` revokes.
+ * of any lock that `close()` revokes, or that is held when the process exits.
  */
 export class PeerClosedError extends LockmeshError {
   override readonly name = 'PeerClosedError';

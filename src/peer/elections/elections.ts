@@ -126,6 +126,13 @@ export class Elections {
     for (const singleton of this.#workers) singleton.end(cannotRun);
   }
 
+  /** Aborts the work of every leader, and leaves the campaigns and their locks unchanged. */
+  abortTerms(reason: unknown): void {
+    for (const terms of this.#context.working.values()) {
+      for (const term of terms) term.abort(reason);
+    }
+  }
+
   #observe(name: string): Observed {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;

@@ -1,9 +1,10 @@
 /**
- * Supports many listeners on an abort signal without triggering Node's leak warning, which appears
- * at 11. An application may pass one signal to all its calls, or a lock's signal to all its work.
+ * Creates, aborts and listens to abort signals. An application may pass one signal to all its
+ * calls, or a lock's signal to all its work, which must not trigger Node's listener leak warning.
  */
 
 import { setMaxListeners } from 'node:events';
+import { runHoldingNothing } from './reentrancy.ts';
 
 /** The single listener that is shared by all calls with the same signal. */
 interface Shared {
@@ -49,4 +50,25 @@ export function createController(): AbortController {
     // jsdom and happy-dom have their own signals, which Node rejects here. They have no limit.
   }
   return controller;
+}
+
+/** The signals whose abort listeners are running. */
+const aborting: AbortSignal[] = [];
+
+/** Aborts the signal of work under a lock. Its listeners do not hold the caller's locks. */
+export function abortWorkSignal(controller: AbortController, reason: unknown): void {
+  aborting.push(controller.signal);
+  try {
+    runHoldingNothing(() => controller.abort(reason));
+  } finally {
+    aborting.pop();
+  }
+}
+
+/**
+ * Repeats the `abort` event of each signal whose listener has called `process.exit()`. That call
+ * skips the later listeners, which may be the ones that stop child processes.
+ */
+export function finishInterruptedAborts(): void {
+  for (const signal of new Set(aborting)) signal.dispatchEvent(new Event('abort'));
 }

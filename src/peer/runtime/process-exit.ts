@@ -1,9 +1,16 @@
 /** Notifies a process's peers when it exits, and reports whether its work may outlast it. */
 
 import { readdirSync, readFileSync } from 'node:fs';
+import { finishInterruptedAborts } from './abort-signals.ts';
+import { nodeTimers } from './node-timers.ts';
 import { listsActiveResources } from './other-runtimes.ts';
 
 export interface Exit {
+  /**
+   * Whether the process is exiting because its event loop is empty. Only then do promise callbacks
+   * still run after the `exit` listeners.
+   */
+  readonly isIdle: boolean;
   /** Whether work may continue after the process's sockets and files have been closed. */
   readonly leavesWork: boolean;
 }
@@ -25,14 +32,54 @@ const childOrThread = /^(ProcessWrap|MessagePort)/;
 const mark = Symbol.for('lockmesh.exit');
 
 const callbacks = new Set<(exit: Exit) => void>();
+let isIdle = false;
+
+function onBeforeExit(): void {
+  isIdle = true;
+  // This runs only if a different `beforeExit` listener has started more work. An immediate would
+  // make Bun emit `beforeExit` forever.
+  const timer = nodeTimers.setTimeout(() => {
+    isIdle = false;
+  });
+  timer.unref();
+}
 
 function onExit(): void {
   const mayRun = (work: RegExp): boolean =>
     !listsActiveResources || process.getActiveResourcesInfo().some((kind) => work.test(kind));
   const leavesWork = mayRun(childOrThread) || (mayRun(fileOperation) && mayUseIoUring());
-  for (const callback of callbacks) callback({ leavesWork });
+  keepingExitCode(() => {
+    for (const callback of callbacks) callback({ isIdle, leavesWork });
+    if (leavesWork) finishInterruptedAborts();
+  });
 }
 Object.assign(onExit, { [mark]: true });
+
+/**
+ * Calls `abort`, which runs the application's abort listeners. A listener that calls
+ * `process.exit()` would replace the exit code, and skip the listeners that stop child processes,
+ * so that call throws instead. Node ignores a listener's error while the process is exiting, but
+ * Bun and Deno report it as an uncaught exception.
+ *
+ * This replaces `reallyExit`, which `process.exit` calls, because the application may have imported
+ * or wrapped `exit` itself.
+ */
+function keepingExitCode(abort: () => void): void {
+  const { exitCode } = process;
+  const reallyExit: unknown = Reflect.get(process, 'reallyExit');
+  Reflect.set(process, 'reallyExit', () => {
+    throw new Error('The process is already exiting');
+  });
+  const ignore = (): void => {};
+  process.on('uncaughtException', ignore);
+  try {
+    abort();
+  } finally {
+    process.off('uncaughtException', ignore);
+    Reflect.set(process, 'reallyExit', reallyExit);
+    if (process.exitCode !== exitCode) process.exitCode = exitCode ?? 0;
+  }
+}
 
 /** Moves `onExit` behind a new exit listener, because that listener may still work under a lock. */
 function stayLast(event: string | symbol, listener: object): void {
@@ -43,6 +90,7 @@ function stayLast(event: string | symbol, listener: object): void {
 }
 
 function listenToProcess(how: 'on' | 'off'): void {
+  process[how]('beforeExit', onBeforeExit);
   process[how]('exit', onExit);
   process[how]('newListener', stayLast);
 }

@@ -77,7 +77,6 @@ const holder = `
   const [lock] = await Promise.all([peer.acquire('x'), peer.semaphore('pool', 2).acquire()]);
   const held = await peer.acquire('held');
   held.signal.onabort = () => process.exit(1);
-  void peer.acquire('x');
   await lock.release();
 `;
 
@@ -115,6 +114,20 @@ test('the exit listeners of the program can use and release their locks', async 
   expect(stdout).toBe('true false\n');
   expect((await peer.acquire('held', { timeout: 3_000 })).held).toBe(true);
 });
+
+test.each(['held.release()', 'peer.close()'])(
+  'at an exit, an abort listener that calls %s frees no lock',
+  async (call) => {
+    // The first release of a turn is sent immediately.
+    const program = `${holder}
+      held.signal.onabort = () => ${call} && console.log('aborted');
+      setTimeout(() => process.exit(), 100);
+    `;
+    const { peer, stdout } = await afterExit('ws', program);
+    expect(stdout).toBe('aborted\n');
+    expect(await peer.tryAcquire('held')).toBe(null);
+  },
+);
 
 /** The delay lets a TLS socket finish its last write. Until then, it sends no further frame. */
 const throwing = `setTimeout(() => { throw new Error('bug'); }, 100)`;
@@ -157,7 +170,7 @@ test.each([
   ],
 ])('%s over %s frees only the locks that are not in use', async (_, scheme, crash, exitCode) => {
   const { code, peer, stderr, stdout } = await afterExit(scheme, `${busyHolder} ${crash};`);
-  expect({ code, stdout }).toEqual({ code: exitCode, stdout: '' });
+  expect({ code, stdout }).toEqual({ code: exitCode, stdout: 'aborted\n' });
   expect(stderr.match(/^\w*Error.*/gm)).toEqual(['Error: bug']);
   expect((await peer.acquire(['awaited', 'cached'], { timeout: 3_000 })).held).toBe(true);
   for (const name of ['held', 'pool#0', 'reused', 'shared']) {

@@ -5,6 +5,7 @@ import { join, relative, sep } from 'node:path';
 import { build } from 'rolldown';
 import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
 import { crashWithdrawals, freesLock } from '../../support/machine/crash-withdrawals.ts';
+import { exitAborts, runsListener } from '../../support/machine/exit-aborts.ts';
 import { keepsLock } from '../../support/machine/unproven-ends.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import type { Changes } from './mutate.ts';
@@ -16,6 +17,9 @@ export async function playCase(check: string, build?: string): Promise<Failure |
   }
   if (check in crashWithdrawals) {
     return (await freesLock(check, build)) ? null : { check, message: 'The lock stayed blocked' };
+  }
+  if (check in exitAborts) {
+    return (await runsListener(check, build)) ? null : { check, message: 'No listener ran' };
   }
   return (await keepsLock(check, build)) ? null : { check, message: 'The lock was granted again' };
 }

@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
-import { promises, readSync, unlinkSync } from 'node:fs';
+import { promises, readSync, unlinkSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -42,6 +42,8 @@ export interface HolderCalls {
   isFree(name: string): Promise<boolean>;
   close(): Promise<void>;
   startChild(): void;
+  /** Adds an abort listener to a lock. `mark` creates the file `aborted` in the directory. */
+  onAbort(name: string, action: 'exit' | 'mark' | 'release'): void;
   exit(): void;
   crash(): void;
   exitInRead(): void;
@@ -112,6 +114,13 @@ const calls: HolderCalls = {
   close: () => peer.close(),
   // The child reads from the test, so it outlives this process but not the test.
   startChild: () => void spawn(isWindows ? 'cmd' : 'cat', { stdio: [4, 'ignore', 'ignore'] }),
+  onAbort(name, action) {
+    locks.get(name)?.signal.addEventListener('abort', () => {
+      if (action === 'exit') process.exit(1);
+      else if (action === 'release') void calls.release(name);
+      else writeFileSync(join(options.discover, 'aborted'), '');
+    });
+  },
   exit: () => process.exit(),
   crash() {
     throw new Error('An uncaught exception');

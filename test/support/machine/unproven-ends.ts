@@ -29,6 +29,12 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
   'an exit, before its proof': async (machine) => {
     await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'exit');
   },
+  'an exit with an abort listener that releases': async (machine) => {
+    const holder = await machine.start({ discoveryDelay: 60_000 });
+    await holder.ask('hold', 'x');
+    await holder.ask('onAbort', 'x', 'release');
+    await holder.end('exit');
+  },
   'an exception, before its proof': async (machine) => {
     await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'crash');
   },
