@@ -54,7 +54,7 @@ export interface Transition {
  * These affect only messages, timers, pauses and failed lookups, which the model does not have. A
  * missing name costs states, but hides none.
  */
-const ignoredFields = new Set(['wakeAt', '_outputs', '_busyMs']);
+const ignoredFields = new Set(['wakeAt', 'outputs', '_busyMs']);
 
 /** The serials in these classes number requests. Every other serial is a threshold for them. */
 const requestClasses = new Set(['Contacts', 'LookUps']);

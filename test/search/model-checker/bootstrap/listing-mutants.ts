@@ -67,7 +67,7 @@ An address that has no result yet counts as harmless until its query is slow.
   'k8s-sidecar': `
 stopped-pod-counts-as-listed: check model-checker, rules 13.19 13.22
 A voter keeps its vote although its pod is reported as stopped.
-@ src/protocol/discovery/discovery.ts
+@ src/protocol/discovery/discovery-inputs.ts
 - listed: list,
 + listed: answer.list,`,
 
@@ -95,7 +95,7 @@ A listed instance reports that it is unlisted, so its delay does not count.
 voter-confirms-any-peer: check model-checker, rules 13.22
 A voter tells every linked peer that it is listed.
 @ src/protocol/discovery/discovery.ts
-- return this.contacts.list.includes(address);
+- return state.contacts.list.includes(address);
 + return true;`,
 };
 

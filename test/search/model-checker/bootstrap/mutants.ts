@@ -75,8 +75,8 @@ After a lease, a blocked peer ignores the unresponsive address, instead of only 
 
 const voterOverlapsWaits = parseMutant(`voter-overlaps-its-waits: check model-checker, rules 13.7
 A voter that holds a lock starts the wait of one lease, while it still renews an unlisted holder.
-@ src/protocol/discovery/discovery.ts
-- this.#isVoter && !carriesLocks
+@ src/protocol/discovery/search.ts
+- state.isVoter && !carriesLocks
 + false`);
 
 export const bootstrapMutants: readonly BootstrapMutant[] = [
