@@ -131,9 +131,9 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
   },
 
   'an unset environment variable for discover': async (lab) => {
-    const taker = await lab.start({ secret, listen: network.listen }).then(holds);
-    // The log is JSON, so its quotes are escaped.
-    await lab.explains(taker, /"discover\\?" option is undefined/, ownPort);
+    const taker = await lab.start({ secret, listen: network.listen });
+    await says(taker, /Cannot create peer: the "discover" option is undefined/);
+    await lab.hasHolders(0);
   },
 
   'a Windows path': async (lab) => {
