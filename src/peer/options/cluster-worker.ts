@@ -12,13 +12,10 @@ export function isClusterWorker(): boolean {
 /** Returns whether node:cluster or PM2 runs this process as one of several copies of a program. */
 export function isOneOfWorkers(): boolean {
   if (isClusterWorker()) return true;
-  // PM2's fork mode does not use node:cluster, but passes the app's settings in the environment.
-  const { exec_mode: mode, instances, pm_exec_path: script } = process.env;
-  // The app's child processes, such as tests, inherit that environment. For an ES module, the main
-  // module is PM2's own wrapper.
-  const [, main = ''] = process.argv;
-  const isApp = main === script || main.includes('ProcessContainerFork');
-  return mode === 'fork_mode' && Number(instances) > 1 && isApp;
+  // PM2's fork mode does not use node:cluster. It runs the app inside a wrapper script, and passes
+  // the app's settings in the environment. A child process inherits only the environment.
+  const isForked = process.argv[1]?.includes('ProcessContainerFork') === true;
+  return isForked && Number(process.env.instances) > 1;
 }
 
 /** In a cluster worker, appends the fix to a message about a port that voters may be sharing. */

@@ -58,14 +58,11 @@ test('LOCKMESH_VOTERS=alone permits an undefined discover', async () => {
 });
 
 describe("in PM2's fork mode", () => {
-  test.each([undefined, '/opt/pm2/lib/ProcessContainerFork.js'])(
-    'one of several instances needs discover, with the wrapper %s',
-    async (main) => {
-      runUnderPm2(2, main);
-      const message = expect.stringContaining('PM2 worker');
-      await expect(createPeer()).rejects.toMatchObject({ code: 'ERR_CONFIG', message });
-    },
-  );
+  test('one of several instances needs discover', async () => {
+    runUnderPm2(2);
+    const message = expect.stringContaining('PM2 worker');
+    await expect(createPeer()).rejects.toMatchObject({ code: 'ERR_CONFIG', message });
+  });
 
   test('a script that an instance has started takes a lock', async () => {
     runUnderPm2(2, '/srv/billing/script.js');
