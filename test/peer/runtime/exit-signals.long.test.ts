@@ -85,10 +85,12 @@ test.each([
   expect(await run(`${idle} ${listeners} ${end};`)).toEqual({ code, stdout: '', errors });
 });
 
-test.each([`peer.withLock('x', exitOnAbort)`, `peer.elect('x').run(exitOnAbort)`])(
-  'if an abort listener of %s exits, the later listeners still stop a child',
-  async (call) => {
-    const program = `
+test.each([
+  `peer.withLock('x', exitOnAbort)`,
+  `peer.elect('x').run(exitOnAbort)`,
+  `peer.singleton('x', exitOnAbort, { per: 'fire', remember: 60_000 })()`,
+])('if an abort listener of %s exits, the later listeners still stop a child', async (call) => {
+  const program = `
     const exitOnAbort = ({ signal }) => {
       signal.onabort = () => process.exit(7);
       return work({ signal });
@@ -97,9 +99,8 @@ test.each([`peer.withLock('x', exitOnAbort)`, `peer.elect('x').run(exitOnAbort)`
     await started;
     await peer.close();
   `;
-    expect(await run(program)).toEqual({ code: 7, stdout: '', errors: [] });
-  },
-);
+  expect(await run(program)).toEqual({ code: 7, stdout: '', errors: [] });
+});
 
 test('the reason says that the process is exiting', async () => {
   const { stdout } = await run(`

@@ -5,8 +5,7 @@
 
 import { workThrew } from '../../locks/abort-reasons.ts';
 import { type Grant, HeldLock } from '../../locks/held-lock.ts';
-import { createController, listen } from '../../runtime/abort-signals.ts';
-import { runHoldingNothing } from '../../runtime/reentrancy.ts';
+import { abortWorkSignal, createController, listen } from '../../runtime/abort-signals.ts';
 
 export class UntimedRunLock extends HeldLock {
   #controller: AbortController | undefined;
@@ -49,6 +48,6 @@ export class UntimedRunLock extends HeldLock {
   }
 
   #abort(reason: unknown): void {
-    runHoldingNothing(() => this.#ownController().abort(reason));
+    abortWorkSignal(this.#ownController(), reason);
   }
 }
