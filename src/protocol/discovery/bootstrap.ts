@@ -31,7 +31,7 @@
 
 import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
-import { type Contact, freshReports, isListed, type Query } from './contacts.ts';
+import { type Contact, freshReports, isInLatestList, isListed, type Query } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import type { BootingContainer } from './pod-facts.ts';
 import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
@@ -410,30 +410,30 @@ export class Bootstrap {
       const mark = this.#clear.get(address);
       return mark === undefined ? result?.kind === 'refuses' : mark === 'refused';
     });
-    const refusers = refusing.map(({ address }) => address);
-    const blocking = this.#unexplained(refusers, answering.length + 1, booting);
+    const blocking = this.#unexplained(refusing, answering.length + 1, booting);
     if (blocking.length === 0) return null;
-    const addresses = blocking.slice(0, namedMax);
+    const addresses = blocking.slice(0, namedMax).map(({ address }) => address);
     const counts = { refusing: blocking.length, listed: listed.length + 1, addresses };
     return { step: 'wait', wait: { code: 'refusing-addresses', ...counts }, until: Infinity };
   }
 
   /**
-   * Returns the refusing addresses that block the bootstrap. A firewall that refuses connections
+   * Returns the refusing contacts that block the bootstrap. A firewall that refuses connections
    * would otherwise give each side its own mesh (rules 13.8 and 13.19).
    *
    * @param running the number of responding addresses, including this peer
    */
   #unexplained(
-    refusing: readonly string[],
+    refusing: readonly Contact[],
     running: number,
     booting: readonly BootingContainer[],
-  ): readonly string[] {
-    const containerAt = (address: string) => booting.find((it) => it.address === address);
+  ): readonly Contact[] {
+    const containerAt = ({ address }: Contact) => booting.find((it) => it.address === address);
     if (refusing.length < running) {
       // Kubernetes reports every exit, so a running container's refusal proves none. Other sources
       // may list an exited instance forever, and it must not block every bootstrap.
-      return this.#options.platform.listsPods ? refusing.filter((it) => !containerAt(it)) : [];
+      if (!this.#options.platform.listsPods) return [];
+      return refusing.filter((it) => isInLatestList(it) && !containerAt(it));
     }
     // Container restarts excuse the refusals in a tie. If most addresses refuse, they may be a
     // majority behind a firewall, which bootstraps its own mesh if it runs 0.7.2.

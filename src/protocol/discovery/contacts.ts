@@ -131,6 +131,10 @@ export function isListed({ listedAt }: Contact, now: number): boolean {
   return now - listedAt <= freshMs;
 }
 
+export function isInLatestList({ listedAt }: Contact): boolean {
+  return listedAt === Infinity;
+}
+
 /**
  * Returns whether the address was still listed after its last query. If so, only another query can
  * show whether its peer has exited.
