@@ -126,6 +126,9 @@ export class Budget {
     const counted = listed.size - line.filter(({ awaitsStatus }) => awaitsStatus).length;
     if (!this.#run.isFolder && 2 * refusing >= counted)
       this.#hold(promptMs, 'at least half of the addresses refuse connections');
+    // Stories with their own time limits check the exceptions for starting containers (rule 13.19).
+    else if (refusing > 0 && story.discovery?.source === 'kubernetes')
+      this.#hold(promptMs, 'a running pod refuses connections');
   }
 
   /** The oldest listed peer founds. The younger ones follow it, so their waits do not count. */

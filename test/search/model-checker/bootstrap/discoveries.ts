@@ -114,6 +114,9 @@ export class Discoveries {
     const parts: unknown[] = [];
     const requests: number[] = [];
     const thresholds = [0];
+    // A result's age matters only if it can make a peer yield (rule 13.23).
+    const timedResults: unknown[] = ['silent'];
+    if (discovery.lookUpResult.podFacts !== undefined) timedResults.push('refuses');
     const write = (value: unknown, serials: number[]): void => {
       if (typeof value !== 'object' || value === null) return void parts.push(value);
       const constant = this.#constantNumbers.get(value);
@@ -132,8 +135,7 @@ export class Discoveries {
       if ('isPending' in fields) parts.push(fields.isPending);
       for (const name in fields) {
         if (ignoredFields.has(name)) continue;
-        // Only the time for which an address has been unresponsive decides anything (rule 13.23).
-        if (name === 'since' && fields.kind !== 'silent') continue;
+        if (name === 'since' && !timedResults.includes(fields.kind)) continue;
         const value = fields[name];
         const isSerial = typeof value === 'number' && /serial$/i.test(name);
         if (isSerial) serials.push(value);

@@ -60,7 +60,7 @@ export const listingScopes: readonly BootstrapScope[] = [
     description: 'a peer bootstraps behind a partition before an older pod is listed',
     platform: 'kubernetes',
     isHealthy: true,
-    // The answer of c offsets the refusal of b, which would otherwise block a (rule 13.8).
+    // The answer of c offsets the refusal of b, which the mutant needs (see mutants.ts).
     peers: ['new', 'later', 'later'],
     active: 'ab',
     unlisted: 'a',
@@ -74,7 +74,7 @@ export const listingScopes: readonly BootstrapScope[] = [
     description: "a slow lookup hides the voter that renews an unlisted holder's lock",
     platform: 'kubernetes',
     isHealthy: true,
-    // The responses of b and f offset the refusals of c and d, which would restart the final wait.
+    // The responses of b and f offset the refusals of c and d, which the mutant needs.
     peers: ['new', 'new', 'voter', 'later', 'holder', 'new'],
     neverListed: 'e',
     victims: 'cd',
@@ -82,6 +82,20 @@ export const listingScopes: readonly BootstrapScope[] = [
     prelude: `list a, start d, publish d, late-report c>d, quorum d, vote c>d, crash c, unlist c,
       ask a>b, ask a>c, ask a>f`,
     goals: ['lock expires', 'opens after all delays', 'opens after all crashes'],
+  },
+  {
+    name: 'bootstrap-k8s-rejected-link',
+    description: 'the voter refuses the oldest pod, which yields to a pod that reaches both',
+    platform: 'kubernetes',
+    // The response of b outnumbers the refusal of c, whose quorum can return at any time.
+    peers: ['new', 'new', 'voter'],
+    active: 'ab',
+    apart: 'a',
+    bridges: 'b',
+    isFirewall: true,
+    budgets: { beats: 4, partitions: 1, quorums: 1 },
+    prelude: 'partition',
+    goals: ['b opens', 'a waits for a hidden voter', 'opens after all quorums'],
   },
   {
     name: 'bootstrap-k8s-late-status',

@@ -36,8 +36,7 @@ const namesByScope = {
   'dns-silent-crash': ['silence-restarts-nothing'],
   'dns-closed-ports': ['blocked-rival-stays-ready'],
   'dns-never-listed': ['never-listed-voter-waits-longer'],
-  'k8s-late-listing': ['clear-before-listed'],
-  'k8s-old-list': ['lease-starts-from-an-old-list'],
+  'k8s-rejected-link': ['running-pods-are-outvoted'],
   'k8s-late-status': ['stale-status-gives-a-vote', 'stopped-pod-votes', 'unlisted-pod-votes'],
   'k8s-removed-label': ['unlisted-voter-stays'],
   'k8s-firewall': ['refusals-keep-the-vote'],
@@ -83,6 +82,8 @@ export const bootstrapMutants: readonly BootstrapMutant[] = [
   ...Object.entries(namesByScope).flatMap(([scope, names]) =>
     names.map((name) => ({ name, mutant: mutantNamed(name), scopes: [scopeNamed(scope)] })),
   ),
+  withoutPodRefusals('clear-before-listed', 'k8s-late-listing'),
+  withoutPodRefusals('lease-starts-from-an-old-list', 'k8s-old-list'),
   { name: joinCarriesLocks.name, mutant: joinCarriesLocks, scopes: [scopeNamed('late-report')] },
   { name: lateExitIsIgnored.name, mutant: lateExitIsIgnored, scopes: [scopeNamed('late-exit')] },
   { name: lateVoteIsIgnored.name, mutant: lateVoteIsIgnored, scopes: [scopeNamed('late-voter')] },
@@ -126,6 +127,16 @@ export const bootstrapMutants: readonly BootstrapMutant[] = [
     ],
   },
 ];
+
+/**
+ * A running pod's refusal blocks the bootstrap (rule 13.8), which hides these bugs in their scopes.
+ * That defense is removed too, so that the scope tests the rule behind it.
+ */
+function withoutPodRefusals(name: string, scope: string): BootstrapMutant {
+  const mutant = mutantNamed(name);
+  const edits = [...mutant.edits, ...mutantNamed('running-pods-are-outvoted').edits];
+  return { name, mutant: { ...mutant, edits }, scopes: [scopeNamed(scope)] };
+}
 
 function scopeNamed(suffix: string): BootstrapScope {
   const scope = bootstrapScopes.find(({ name }) => name === `bootstrap-${suffix}`);

@@ -39,8 +39,8 @@ test.each([
   ['clear-before-listed', 'a opens despite the voter b'],
   ['lease-starts-from-an-old-list', 'a opens without the lock of e'],
 ])('a Kubernetes scope finds the bug %s, which 0.4.0 fixed', async (name, expected) => {
-  const scopes = bootstrapMutants.find((mutant) => mutant.name === name)?.scopes ?? [];
-  const mutated = await loadDiscovery(mutate(mutantNamed(name)));
+  const { mutant, scopes = [] } = bootstrapMutants.find((it) => it.name === name) ?? {};
+  const mutated = await loadDiscovery(mutant && mutate(mutant));
   const failures = scopes.map((scope) => searchBootstrap(scope, mutated, 20_000).failure);
   expect(failures).toEqual([expected]);
 });

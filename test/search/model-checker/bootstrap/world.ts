@@ -159,10 +159,11 @@ export class World {
     return peer.has('isOmitted') || peer.get('status') === statuses.stopped;
   }
 
-  /** Whether a listed peer has no mesh, because an unresponsive address blocks its bootstrap. */
+  /** Whether a listed peer has no mesh, because an address blocks its bootstrap. */
   isBlocked(peer: Peer): boolean {
     const { wait } = this.#discoveries.at(peer.get('discovery'));
-    return !peer.has('origin') && wait?.code === 'silent-address';
+    if (peer.has('origin')) return false;
+    return wait?.code === (this.scope.isFirewall ? 'refusing-addresses' : 'silent-address');
   }
 
   isAnnounced(peer: Peer): boolean {
