@@ -3,7 +3,9 @@
 import type { Lock, Peer } from '../../../src/peer/index.ts';
 import { calm, type Story, three } from './story.ts';
 
-type Form = (peer: Peer, work: (lock: Lock) => unknown) => Promise<unknown>;
+type Held = Pick<Lock, 'held' | 'signal'>;
+
+type Form = (peer: Peer, work: (lock: Held) => unknown) => Promise<unknown>;
 
 /** The calls whose callback receives a lock. */
 const forms: Readonly<Record<string, Form>> = {
@@ -24,7 +26,7 @@ export const storiesOfCallbacks: Readonly<Record<string, Story>> = {
     async play(run, [node]) {
       for (const [form, call] of Object.entries(forms)) {
         let isAbortedInTime = false;
-        const work = (lock: Lock): never => {
+        const work = (lock: Held): never => {
           lock.signal.addEventListener('abort', () => {
             isAbortedInTime = lock.held;
           });
@@ -40,7 +42,7 @@ export const storiesOfCallbacks: Readonly<Record<string, Story>> = {
     faults: calm,
     mesh: three,
     async play(run, [node]) {
-      async function* work(lock: Lock): AsyncGenerator<boolean> {
+      async function* work(lock: Held): AsyncGenerator<boolean> {
         yield lock.held;
       }
       for (const [form, call] of Object.entries(forms)) {
