@@ -41,9 +41,11 @@ const preamble = `
   const pass = (ms) => (aheadMs += ms);
   const stall = () => (fs.promises.appendFile = fs.promises.rename = () => new Promise(() => {}));
   const crash = () => process.kill(process.pid, 'SIGKILL');
-  const isSaved = () => fs.readdirSync(discover).some((it) => /floor$/.test(it) && parseInt(it) > last);
+  const covers = (name) => name.endsWith('.floor') && parseInt(name) > last;
   async function untilSaved() {
-    for (let tries = 0; tries < 200 && !isSaved(); tries++) await new Promise((go) => setTimeout(go, 10));
+    for (let tries = 0; tries < 200 && !fs.readdirSync(discover).some(covers); tries++) {
+      await new Promise((resolve) => setTimeout(resolve, 10));
+    }
   }`;
 
 /** Returns whether each token is greater than the one before it. */
