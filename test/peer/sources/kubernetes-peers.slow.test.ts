@@ -80,8 +80,9 @@ test.each([
 test('a pod votes although its first list had only a Terminating pod at its address', async () => {
   const others = [pod(a, { port }), pod(b, { port })];
   const metadata = { deletionTimestamp: new Date().toISOString() };
-  const api = await mockApi(pods(...others, pod(c, { port, metadata })));
+  const api = await mockApi(pods(...others));
   await expectOneMesh([await startWatched(at(a)), await startWatched(at(b))]);
+  api.reply = pods(...others, pod(c, { port, metadata }));
   const { peer } = await startWatched(at(c));
   await peer.acquire('x');
   api.reply = pods(...others, pod(c, { port }));
@@ -109,7 +110,7 @@ test('a running pod that refuses blocks a bootstrap, and the log and doctor name
   const words = `${c}:${port} (pod stuck)`;
   await expectNoMesh(first, 'refusing-addresses', words);
   const { stdout } = await run(['doctor', '--json', '--discover', discover], api.env);
-  expect(JSON.parse(stdout).findings).toContainEqual(
+  expect(JSON.parse(stdout).faults).toContainEqual(
     expect.objectContaining({ code: 'refusing-addresses', mend: expect.stringContaining(words) }),
   );
   api.reply = pods(...running, pod(c, { port, state: 'waiting' }));
