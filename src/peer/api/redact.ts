@@ -11,9 +11,12 @@ const beforePassword = /:\/\/[^/:["]*:(?!\d{1,5}[/"])/;
 
 /** A query parameter, or a JDBC property, whose value may contain any separator. */
 const passwordParameter = anyOf(
-  /([?&][\w.-]{0,40}(?:password|pwd|secret)=)(?!["'])[^&\s]+/,
+  /([?&][\w.-]{0,40}(?:password|pwd)=)(?!["'])[^&\s]+/,
   /(;\w{0,40}(?:password|pwd)=)(?!["'])\S+/,
 );
+
+/** A person may have chosen a secret, so its value may contain the same separators. */
+const secretParameter = /([?&][\w.-]{0,40}secret=)(?!["'])[^&\s]+/gi;
 
 /** The end of a name that means a credential, both in a URL and elsewhere. */
 const credentialName = anyOf(
@@ -72,12 +75,13 @@ const keyAssignment = sequence(anyOf(/secret/, credentialName), /=(?!&)/, assign
 /** Call this before truncating, because a truncated URL no longer shows where its password ends. */
 export function redact(text: string): string {
   // Assignments follow URLs, because they could remove the `@` that ends a URL's password. Keys
-  // follow passwords, because a key's value could swallow the start of a quoted password.
+  // follow passwords, because a key's value could swallow the start or the end of a password.
   return text
     .replace(passwordParameter, '$1$2…')
     .replace(keyAsUser, '://…')
     .replace(/:\/\/\S+/g, redactPassword)
     .replace(passwordAssignment, hideValue)
+    .replace(secretParameter, '$1…')
     .replace(keyParameter, hideValue)
     .replace(keyInPath, '$1…')
     .replace(keyAssignment, hideValue);

@@ -70,6 +70,9 @@ test.each([
   ['https://sk_live_sesame:@api.test', 'https://…:…@api.test'],
   ['https://x-access-token:sesame@github.test', 'https://x-access-token:…@github.test'],
   ['Token=a;Password="open sesame"', 'Token=…'],
+  ['postgres://app:se&secret=same@db/app', 'postgres://app:…@db/app'],
+  ['["/?client_secret=a","redis://app:se&same@db"]', '["/?client_secret=…'],
+  ['/?secret=a;pwd="open sesame"', '/?secret=…'],
   ['API_TOKEN="open sesame" sync', 'API_TOKEN=… sync'],
 ])('%s is shown as %s', (text, shown) => {
   expect(redact(text)).toBe(shown);
