@@ -15,8 +15,8 @@ interface WinstonLogger {
 
 /** The usual names for each of lockmesh's levels, best first. */
 const levelNames = {
-  debug: ['debug', 'trace'],
-  info: ['info', 'notice'],
+  debug: ['debug'],
+  info: ['info'],
   warn: ['warn', 'warning', 'error', 'err'],
   error: ['error', 'err'],
 };
@@ -27,20 +27,22 @@ export function isWinston(logger: object): logger is WinstonLogger {
 
 export function fromWinston(logger: WinstonLogger): Logger {
   const at = (level: keyof Logger) => (fields: object, message: string) => {
-    const error = 'err' in fields && { err: withEnumerableFields(fields.err) };
     // Read the levels each time, because `configure()` can replace them.
-    const levels = logger.levels ?? logger.child?.({}).levels ?? {};
-    logger.log({ ...fields, ...error, level: closestLevel(level, levels), message });
+    const closest = closestLevel(level, logger.levels ?? logger.child?.({}).levels);
+    if (closest === undefined) return;
+    const error = 'err' in fields && { err: withEnumerableFields(fields.err) };
+    logger.log({ ...fields, ...error, level: closest, message });
   };
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
 /**
  * Chooses one of the logger's own levels, because winston drops a line with any other level. If no
- * name fits, a problem gets the most severe level, which passes every level filter, and any other
- * line gets the least severe level.
+ * name fits, a problem gets the most severe level, which passes every level filter. A routine line
+ * gets no level, because it would be noise at a more severe one.
  */
-function closestLevel(level: keyof Logger, levels: Levels): string {
+function closestLevel(level: keyof Logger, levels: Levels | undefined): string | undefined {
+  if (levels === undefined || level in levels) return level;
   const names = Object.entries(levels)
     .sort(([, one], [, other]) => one - other)
     .map(([name]) => name);
@@ -48,7 +50,7 @@ function closestLevel(level: keyof Logger, levels: Levels): string {
     const name = names.find((each) => each.toLowerCase() === wanted);
     if (name !== undefined) return name;
   }
-  return names.at(level === 'warn' || level === 'error' ? 0 : -1) ?? level;
+  return level === 'warn' || level === 'error' ? names[0] : undefined;
 }
 
 /**

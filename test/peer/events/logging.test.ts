@@ -133,31 +133,36 @@ describe('Log', () => {
     ['npm', winston.config.npm.levels, 'debug info warn error'],
     ['cli', winston.config.cli.levels, 'debug info warn error'],
     ['syslog', winston.config.syslog.levels, 'debug info warning error'],
-    ['upper-case', { FATAL: 0, ERROR: 1, WARN: 2, INFO: 3, TRACE: 4 }, 'TRACE INFO WARN ERROR'],
-    ['too few', { fatal: 0, error: 1, info: 2 }, 'info info error error'],
-    ['unknown', { low: 30, high: 10, medium: 20 }, 'low low high high'],
-  ])('writes every line to winston with %s levels', (_, levels, expected) => {
-    const complaints = vi.spyOn(console, 'error');
-    onTestFinished(() => winston.configure({ levels: winston.config.npm.levels }));
-    const written: string[] = [];
-    const write = (entry, _, done) => done(void written.push(entry.level));
-    const options = () => ({
-      levels,
-      level: Object.keys(levels).sort((a, b) => levels[b] - levels[a])[0],
-      transports: [new transports.Stream({ stream: new Writable({ objectMode: true, write }) })],
-    });
-    const late = createLogger();
-    const loggers = [createLogger(options()), createLogger(options()).child({}), late, winston];
-    const logs = loggers.map((logger) => new Log(resolveOptions({ logger }).logger, {}));
-    // An application may configure its logger after it has created the peer.
-    late.configure(options());
-    winston.configure(options());
-    for (const log of logs) {
-      for (const level of ['debug', 'info', 'warn', 'error'] as const) log.write(level, 'Careful');
-      expect(written.splice(0).join(' ')).toBe(expected);
-    }
-    expect(complaints).not.toHaveBeenCalled();
-  });
+    ['upper-case', { FATAL: 0, ERROR: 1, WARN: 2, INFO: 3, TRACE: 4 }, 'INFO WARN ERROR'],
+    ['too few', { fatal: 0, error: 1, info: 2 }, 'info error error'],
+    ['only severe', { error: 0, warn: 1 }, 'warn error'],
+    ['unknown', { low: 30, high: 10, medium: 20 }, 'high high'],
+  ])(
+    'with %s levels, winston gets every problem and no promoted routine line',
+    (_, levels, expected) => {
+      const complaints = vi.spyOn(console, 'error');
+      onTestFinished(() => winston.configure({ levels: winston.config.npm.levels }));
+      const written: string[] = [];
+      const write = (entry, _, done) => done(void written.push(entry.level));
+      const options = () => ({
+        levels,
+        level: Object.keys(levels).sort((a, b) => levels[b] - levels[a])[0],
+        transports: [new transports.Stream({ stream: new Writable({ objectMode: true, write }) })],
+      });
+      const late = createLogger();
+      const loggers = [createLogger(options()), createLogger(options()).child({}), late, winston];
+      const logs = loggers.map((logger) => new Log(resolveOptions({ logger }).logger, {}));
+      // An application may configure its logger after it has created the peer.
+      late.configure(options());
+      winston.configure(options());
+      for (const log of logs) {
+        for (const level of ['debug', 'info', 'warn', 'error'] as const)
+          log.write(level, 'Careful');
+        expect(written.splice(0).join(' ')).toBe(expected);
+      }
+      expect(complaints).not.toHaveBeenCalled();
+    },
+  );
 
   test("gives winston an error's message, stack and causes, but not its attached data", () => {
     const lines = [];
