@@ -6,7 +6,7 @@ import type { PageHandler, PageOptions } from '../../peer/api/page.ts';
 import { Guesses } from './guesses.ts';
 
 export interface Access extends PageOptions {
-  /** The mesh secrets. Without a secret or a password, only loopback requests are served. */
+  /** The mesh secrets. Without a secret or a password, at most local requests are served. */
   readonly secrets?: readonly string[] | undefined;
   /** The function that `peer.page()` returned, which identifies the dashboard's own server. */
   readonly handler?: PageHandler;
