@@ -14,6 +14,9 @@ import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import { RateLimit } from '../../../src/peer/runtime/rate-limit.ts';
 import { errorOf, warningsOf } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
+import { loggingCases } from './logging-cases.ts';
+
+test.each(Object.entries(loggingCases))('%s', (_, run) => run());
 
 describe('Log', () => {
   test('adds its own fields, such as the peer id, to each line', () => {
