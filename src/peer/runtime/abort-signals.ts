@@ -65,6 +65,26 @@ export function abortWorkSignal(controller: AbortController, reason: unknown): v
   }
 }
 
+let isInExitAborts = false;
+
+/**
+ * Whether abort listeners are running because the process is exiting. This is not kept per peer,
+ * because a listener may release the locks of any peer.
+ */
+export function isAbortingAtExit(): boolean {
+  return isInExitAborts;
+}
+
+/** Calls `abort`, which runs the application's abort listeners while the process is exiting. */
+export function abortAtExit(abort: () => void): void {
+  isInExitAborts = true;
+  try {
+    abort();
+  } finally {
+    isInExitAborts = false;
+  }
+}
+
 /**
  * Repeats the `abort` event of each signal whose listener has called `process.exit()`. That call
  * skips the later listeners, which may be the ones that stop child processes.

@@ -1,7 +1,7 @@
 /** Notifies a process's peers when it exits, and reports whether its work may outlast it. */
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { finishInterruptedAborts } from './abort-signals.ts';
+import { abortAtExit, finishInterruptedAborts } from './abort-signals.ts';
 import { nodeTimers } from './node-timers.ts';
 import { listsActiveResources } from './other-runtimes.ts';
 
@@ -50,7 +50,7 @@ function onExit(): void {
   const leavesWork = mayRun(childOrThread) || (mayRun(fileOperation) && mayUseIoUring());
   keepingExitCode(() => {
     for (const callback of callbacks) callback({ isIdle, leavesWork });
-    if (leavesWork) finishInterruptedAborts();
+    if (leavesWork) abortAtExit(finishInterruptedAborts);
   });
 }
 Object.assign(onExit, { [mark]: true });

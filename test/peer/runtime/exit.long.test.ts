@@ -105,6 +105,35 @@ test.each(['ws', 'wss'])('over %s, exit() sends a release just before it', async
   expect((await peer.acquire(['first', 'second'], { timeout: 3_000 })).held).toBe(true);
 });
 
+/** A cached lock is granted synchronously, but its caller continues only later. */
+const cachedNames = `
+  import { setTimeout as sleep } from 'node:timers/promises';
+  import { createPeer } from 'lockmesh';
+  const peer = await createPeer(JSON.parse(process.argv[1]));
+  for (const name of ['x', 'running']) await peer.withLock(name, () => {}, { linger: 60_000 });
+  await sleep(100);
+  const work = () => console.log('started');
+  const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60);
+`;
+
+test.each([
+  ['acquire has not returned', `await peer.acquire('running'); peer.acquire('x'); process.exit();`],
+  [
+    'the callback is next in its batch',
+    `peer.withLock('running', () => process.exit()); peer.withLock('x', work);`,
+  ],
+  [
+    'the callback is queued for a later turn',
+    `peer.withLock('running', () => block() && new Promise(() => setImmediate(process.exit)));
+    peer.withLock('x', work);`,
+  ],
+])('exit() frees a granted lock if %s', async (_, calls) => {
+  const { peer, stdout } = await afterExit('ws', cachedNames + calls);
+  expect(stdout).toBe('');
+  expect((await peer.acquire('x', { timeout: 3_000 })).held).toBe(true);
+  expect(await peer.tryAcquire('running')).toBe(null);
+});
+
 test('the exit listeners of the program can use and release their locks', async () => {
   const flush = `process.on('exit', () => {
     console.log(held.held, held.signal.aborted);
@@ -128,6 +157,20 @@ test.each(['held.release()', 'peer.close()'])(
     expect(await peer.tryAcquire('held')).toBe(null);
   },
 );
+
+test('at an exit, an abort listener frees no lock of a different peer', async () => {
+  const program = `
+    import { createPeer } from 'lockmesh';
+    const { signal } = await (await createPeer({ logger: false })).acquire('local');
+    const peer = await createPeer(JSON.parse(process.argv[1]));
+    const held = await peer.acquire('held');
+    signal.onabort = () => held.release() && console.log('aborted');
+    setTimeout(() => process.exit(), 100);
+  `;
+  const { peer, stdout } = await afterExit('ws', program);
+  expect(stdout).toBe('aborted\n');
+  expect(await peer.tryAcquire('held')).toBe(null);
+});
 
 /** The delay lets a TLS socket finish its last write. Until then, it sends no further frame. */
 const throwing = `setTimeout(() => { throw new Error('bug'); }, 100)`;

@@ -11,6 +11,10 @@ import { type Holder, Machine } from './machine.ts';
 export const crashWithdrawals: Readonly<Record<string, (member: Holder) => Promise<void>>> = {
   'an exception with a cached lock': (member) => member.ask('cache', 'x'),
   'an exception with a waiting call': (member) => member.ask('waitBehindOwnLock', 'x'),
+  'an exception with a lock that its caller has not received': async (member) => {
+    await member.ask('cache', 'x');
+    await member.ask('acquireAtExit', 'x');
+  },
 };
 
 export async function freesLock(name: string, build?: string): Promise<boolean> {

@@ -35,6 +35,8 @@ export interface HolderCalls {
   cache(name: string): Promise<void>;
   /** Requests the lock together with one that this process holds, so the voter votes in advance. */
   waitBehindOwnLock(name: string): Promise<void>;
+  /** Requests the lock in an `exit` listener, so its caller never receives it. */
+  acquireAtExit(name: string): void;
   lead(name: string): Promise<void>;
   /** Resolves at the first run. */
   runJob(name: string): Promise<void>;
@@ -100,6 +102,7 @@ const calls: HolderCalls = {
     void peer.acquire(['own', name]);
     await peer.query({ scope: 'mesh' });
   },
+  acquireAtExit: (name) => void process.prependListener('exit', () => peer.acquire(name)),
   lead: (name) =>
     new Promise((resolve, reject) => {
       election = peer.elect(name);
