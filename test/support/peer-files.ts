@@ -4,5 +4,5 @@ import { readdirSync } from 'node:fs';
 
 /** Omits the token floor, which outlives every peer (rule 13.24). */
 export function peerFilesIn(directory: string): string[] {
-  return readdirSync(directory).filter((name) => !name.endsWith('.floor'));
+  return readdirSync(directory).filter((name) => name !== 'token-floor');
 }

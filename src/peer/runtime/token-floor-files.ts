@@ -5,7 +5,7 @@
  * file, and the greatest one counts.
  */
 
-import { appendFileSync, readdirSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { aheadMs, greater, noStamp, stampAfter } from '../../protocol/model/clock.ts';
 import { type Stamp, stamp, wallMs } from '../../protocol/model/ids.ts';
@@ -23,8 +23,8 @@ const leadMs = 200;
  */
 const unsavedMsMax = 60_000;
 
-/** `BOUND-SAVED_AT.floor`. */
-const floorName = /^(\d+)-(\d+)\.floor$/;
+/** `BOUND-SAVED_AT`. */
+const floorName = /^(\d+)-(\d+)$/;
 
 export class TokenFloorFiles implements TokenFloor {
   onError = (_error: unknown): void => {};
@@ -32,15 +32,18 @@ export class TokenFloorFiles implements TokenFloor {
   #bound: Stamp = noStamp;
   /** The file name for `#bound`, until it is on the disk. */
   #unsaved: string | null = null;
-  /** This peer's file, or `null` before its first save. */
+  /** The path of this peer's file, or `null` before its first save. */
   #saved: string | null = null;
   #isSaving = false;
 
-  constructor(directory: string) {
-    this.#directory = directory;
+  /** @param parent the value of `discover` */
+  constructor(parent: string) {
+    // A late save in `parent` itself would break the seal of a shutdown note (rule 15.30). A
+    // stalled rename would also lock it, and so block discovery's synchronous reads.
+    this.#directory = join(parent, 'token-floor');
   }
 
-  /** Synchronous, like discovery's reads of the same directory. */
+  /** Synchronous, because a peer reads only when it starts or bootstraps. */
   read(): Stamp {
     try {
       return readdirSync(this.#directory).map(floorOf).reduce(greater, noStamp);
@@ -58,7 +61,7 @@ export class TokenFloorFiles implements TokenFloor {
   cover(token: Stamp): void {
     if (token <= this.#bound) return;
     this.#bound = stampAfter(token, leadMs);
-    this.#unsaved = `${this.#bound}-${Math.floor(wallNow())}.floor`;
+    this.#unsaved = `${this.#bound}-${Math.floor(wallNow())}`;
     if (!this.#isSaving) void this.#saveAll();
   }
 
@@ -66,18 +69,20 @@ export class TokenFloorFiles implements TokenFloor {
     const name = this.#unsaved;
     if (name === null) return;
     this.#unsaved = null;
-    try {
+    this.#attempt(() => mkdirSync(this.#directory, 0o700));
+    this.#attempt(() => {
       appendFileSync(this.#pathOf(name), '', { mode: 0o600 });
-    } catch (error) {
-      this.#report(error);
-    }
+      for (const path of this.#pathsBelow(name, readdirSync(this.#directory))) {
+        this.#attempt(() => unlinkSync(path));
+      }
+    });
   }
 
   /** Uses the pool, because a thread of its own would cost every process that takes a lock 9 MB. */
   async #saveAll(): Promise<void> {
     this.#isSaving = true;
     for (let name = this.#unsaved; name !== null; name = this.#unsaved) {
-      await this.#save(name).catch((error: unknown) => this.#report(error));
+      await this.#save(name).catch(this.#report);
       if (this.#unsaved === name) this.#unsaved = null;
     }
     this.#isSaving = false;
@@ -85,28 +90,42 @@ export class TokenFloorFiles implements TokenFloor {
 
   async #save(name: string): Promise<void> {
     const old = this.#saved;
-    const create = (): Promise<void> =>
-      callInPool('appendFile', this.#pathOf(name), '', { mode: 0o600 });
+    const path = this.#pathOf(name);
     // A newer peer may have removed the old file.
-    if (old !== null)
-      await callInPool('rename', this.#pathOf(old), this.#pathOf(name)).catch(create);
-    else await create();
-    this.#saved = name;
-    if (old === null) await this.#removeBelow(floorOf(name));
-  }
-
-  /** Removes the files of earlier peers, so that they do not accumulate. */
-  async #removeBelow(floor: Stamp): Promise<void> {
-    for (const name of await callInPool<string[]>('readdir', this.#directory)) {
-      if (!floorName.test(name) || floorOf(name) >= floor) continue;
-      await callInPool('unlink', this.#pathOf(name)).catch((error: unknown) => this.#report(error));
+    if (old !== null) await callInPool('rename', old, path).catch(() => this.#create(path));
+    else await this.#create(path);
+    this.#saved = path;
+    if (old !== null) return;
+    for (const other of this.#pathsBelow(name, await callInPool('readdir', this.#directory))) {
+      await callInPool('unlink', other).catch(this.#report);
     }
   }
 
-  /** A different peer may remove a file first, and discovery restores a deleted directory. */
-  #report(error: unknown): void {
-    if (codeOf(error) !== 'ENOENT') this.onError(error);
+  /** Never creates the discovery directory, because only discovery checks its owner and mode. */
+  async #create(path: string): Promise<void> {
+    await callInPool('mkdir', this.#directory, 0o700).catch(this.#report);
+    await callInPool('appendFile', path, '', { mode: 0o600 });
   }
+
+  /** Returns the files among `names` that `own` makes obsolete. They would otherwise accumulate. */
+  #pathsBelow(own: string, names: readonly string[]): readonly string[] {
+    return names
+      .filter((name) => floorName.test(name) && floorOf(name) < floorOf(own))
+      .map((name) => this.#pathOf(name));
+  }
+
+  #attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.#report(error);
+    }
+  }
+
+  /** A different peer may create or remove a file first. Discovery restores a deleted parent. */
+  readonly #report = (error: unknown): void => {
+    if (codeOf(error) !== 'ENOENT' && codeOf(error) !== 'EEXIST') this.onError(error);
+  };
 
   #pathOf(name: string): string {
     return join(this.#directory, name);

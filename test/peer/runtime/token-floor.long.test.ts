@@ -1,23 +1,30 @@
 /** In single-host mode, tokens keep increasing after the clock is set back (rule 13.24). */
 
-import fs, { readdirSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import fs, { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { aheadMs, stampAt } from '../../../src/protocol/model/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
+import { projectRoot } from '../../support/project-root.ts';
 import { createTestPeer, startWatched, untilSettled } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const yearMs = 365 * 86_400_000;
 
-const floorsIn = (directory) => readdirSync(directory).filter((name) => name.endsWith('.floor'));
+const floorsIn = (directory) => readdirSync(join(directory, 'token-floor'));
 const tokenFrom = (peer) => peer.withLock('x', ({ token }) => token);
+
+function leaveFile(directory, name) {
+  mkdirSync(join(directory, 'token-floor'), { recursive: true });
+  writeFileSync(join(directory, 'token-floor', name), '');
+}
 
 /** Leaves the file of a peer whose clock was `ms` ahead, and returns its bound. */
 function leaveFloor(directory, ms) {
   const wall = Date.now() + ms;
-  writeFileSync(join(directory, `${stampAt(wall)}-${wall}.floor`), '');
+  leaveFile(directory, `${stampAt(wall)}-${wall}`);
   return stampAt(wall);
 }
 
@@ -39,6 +46,49 @@ test('restarts leave one file, and do not push tokens ahead of the clock', async
   }
   await tokenFrom(await createTestPeer({ discover }));
   await eventually(() => expect(floorsIn(discover)).toHaveLength(1));
+});
+
+test('scripts that exit right after their lock leave one file', () => {
+  const discover = temporaryFolder();
+  const program = `require(process.argv[1]).createPeer({ discover: process.argv[2] })
+    .then((peer) => peer.withLock('x', () => {})).then(() => process.exit())`;
+  const args = ['-e', program, join(projectRoot(), 'dist/package/index.cjs'), discover];
+  for (let count = 0; count < 3; count++) execFileSync(process.execPath, args);
+  expect(floorsIn(discover)).toHaveLength(1);
+});
+
+test('a save that ends after close() keeps the seal of a shutdown note (rule 15.30)', async () => {
+  const discover = temporaryFolder();
+  const changeTime = () => statSync(discover, { bigint: true }).ctimeNs;
+  leaveFloor(discover, -1_000);
+  const { readdir } = fs.promises;
+  let freePool = () => {};
+  const busyPool = new Promise((resolve) => {
+    freePool = resolve;
+  });
+  const list = vi.spyOn(fs.promises, 'readdir').mockImplementation(async (path) => {
+    await busyPool;
+    return readdir(path);
+  });
+  onTestFinished(() => list.mockRestore());
+  await runScript(discover);
+  const sealed = changeTime();
+  freePool();
+  await eventually(() => expect(list).toHaveResolved());
+  await eventually(() => expect(floorsIn(discover)).toHaveLength(1));
+  expect(changeTime()).toBe(sealed);
+});
+
+test('a running peer restores a deleted floor', async () => {
+  const discover = temporaryFolder();
+  const peer = await createTestPeer({ discover });
+  await tokenFrom(peer);
+  await eventually(() => expect(floorsIn(discover)).toHaveLength(1));
+  rmSync(join(discover, 'token-floor'), { recursive: true });
+  await eventually(async () => {
+    await tokenFrom(peer);
+    expect(floorsIn(discover)).toHaveLength(1);
+  });
 });
 
 test('restarts add the margin for lost writes only once after a correction', async () => {
@@ -66,9 +116,7 @@ test('a mesh whose tokens are years ahead takes new peers without a warning', as
 
 test('a file whose name is no token is ignored', async () => {
   const discover = temporaryFolder();
-  for (const name of ['99999999999999999-1.floor', 'x.floor']) {
-    writeFileSync(join(discover, name), '');
-  }
+  for (const name of ['99999999999999999-1', 'x']) leaveFile(discover, name);
   expect(aheadMs(await runScript(discover), Date.now())).toBeLessThanOrEqual(0);
 });
 

@@ -41,9 +41,11 @@ const preamble = `
   const pass = (ms) => (aheadMs += ms);
   const stall = () => (fs.promises.appendFile = fs.promises.rename = () => new Promise(() => {}));
   const crash = () => process.kill(process.pid, 'SIGKILL');
-  const covers = (name) => name.endsWith('.floor') && parseInt(name) > last;
+  const floor = discover + '/token-floor';
+  const covers = (name) => parseInt(name) > last;
+  const isSaved = () => fs.existsSync(floor) && fs.readdirSync(floor).some(covers);
   async function untilSaved() {
-    for (let tries = 0; tries < 200 && !fs.readdirSync(discover).some(covers); tries++) {
+    for (let tries = 0; tries < 200 && !isSaved(); tries++) {
       await new Promise((resolve) => setTimeout(resolve, 10));
     }
   }`;
