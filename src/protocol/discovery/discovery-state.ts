@@ -58,6 +58,8 @@ export class DiscoveryState {
   readonly warning: UnlistedWarning = new UnlistedWarning();
   /** Time of the last step that began while `address` was `null`. */
   lackedAddressAt: number = -Infinity;
+  /** Time of the last sign that a firewall hides a running pod (rule 13.19). */
+  firewallAt: number = -Infinity;
   /** For each other peer, the `at` value of its last quorum that was already checked. */
   readonly checkedQuorums: Map<PeerId, number> = new Map();
   role: Role = 'none';
@@ -170,8 +172,8 @@ export class DiscoveryState {
   /** The containers whose recent start explains their refusals (rule 13.19). */
   get booting(): readonly BootingContainer[] {
     const { now, wall } = this.own;
-    const watchedMs = now - Math.max(this.quorumAt ?? -Infinity, this.lackedAddressAt);
-    return bootingSince(this.podFacts, wall - watchedMs);
+    const watchedAt = Math.max(this.quorumAt ?? -Infinity, this.lackedAddressAt);
+    return bootingSince(this.podFacts, wall - (now - Math.max(watchedAt, this.firewallAt)));
   }
 
   get others(): readonly Contact[] {

@@ -67,8 +67,9 @@ export function mayHideBusyVoter(pods: PodFacts, contacts: Contacts, address: st
 /**
  * Returns the containers whose recent start explains their refusals (rule 13.19).
  *
- * @param sinceWall the later of this peer's last quorum and its first listing. A container from
- *   before then may have received a vote or bootstrapped a mesh, which a firewall now hides.
+ * @param sinceWall the latest of this peer's last quorum, its first listing and the last sign of a
+ *   firewall. A container from before then may have received a vote or bootstrapped a mesh, which a
+ *   firewall now hides.
  */
 export function bootingSince(pods: PodFacts, sinceWall: number): readonly BootingContainer[] {
   return pods.booting.filter(({ startedAt }) => startedAt + restartSlackMs > sinceWall);

@@ -4,7 +4,7 @@
  */
 
 import { unreachable } from '../model/assert.ts';
-import { type Contact, freshMs, isHeard } from './contacts.ts';
+import { type Contact, freshMs, freshReports, isHeard, isInLatestList } from './contacts.ts';
 import type { DiscoveryState } from './discovery-state.ts';
 import { queryGuideAt } from './pacing.ts';
 import { pollMs } from './platform.ts';
@@ -122,6 +122,7 @@ function tryToBootstrap(state: DiscoveryState, contacts: readonly Contact[]): Wa
   const { listSerial } = state.lookUps;
   const serial = state.serial;
   const awaited = state.bootstrap.selectAwaited(contacts, listSerial, serial);
+  if (suspectsFirewall(state, contacts)) state.firewallAt = now;
   const survey = {
     booting: state.booting,
     stopped: state.podFacts.stopped,
@@ -182,6 +183,25 @@ function tryToBootstrap(state: DiscoveryState, contacts: readonly Contact[]): Wa
     default:
       return unreachable(progress);
   }
+}
+
+/**
+ * Returns whether a running pod has refused this peer, or a peer that now yields, for a lease. A
+ * quorum may be running behind a firewall, and give votes to the pods that start meanwhile
+ * (rule 13.19).
+ */
+function suspectsFirewall(state: DiscoveryState, contacts: readonly Contact[]): boolean {
+  const { booting, bootstrap, options, own } = state;
+  if (!options.platform.listsPods) return false;
+  const reports = freshReports(contacts, own.now);
+  if (reports.some(({ leads, wait }) => !leads && wait?.code === 'refusing-addresses')) return true;
+  return contacts.some((contact) => {
+    const { address, result } = contact;
+    if (result?.kind !== 'refuses' || !bootstrap.isCurrent(contact)) return false;
+    if (!isInLatestList(contact) || booting.some((it) => it.address === address)) return false;
+    // A shorter refusal is normal, because the API reports an exit with a delay.
+    return own.now - result.since >= options.leaseMs;
+  });
 }
 
 /**
