@@ -160,17 +160,26 @@ export function reportLine(
  */
 export function shouldYield(
   { contacts, wait }: Omit<LineView, 'role'>,
-  { leaseMs, platform }: DiscoveryOptions,
+  options: DiscoveryOptions,
   now: number,
 ): boolean {
-  if (contacts.list.length > yieldingListMax) return false;
-  if (wait?.code === 'silent-address') return wait.forMs >= leaseMs;
+  const { leaseMs, platform } = options;
+  const isListLong = contacts.list.length > yieldingListMax;
+  if (wait?.code === 'silent-address') return !isListLong && wait.forMs >= leaseMs;
   if (wait?.code !== 'refusing-addresses' || !platform.listsPods) return false;
+  // In a long list, only the oldest peers yield. That is enough to get past one rejected link.
+  const yielding = freshReports(contacts.all, now).filter(yieldsToRefusal);
+  const place = { ...options, isFounding: false };
+  if (isListLong && yielding.some((it) => byPlaceInLine(it, place) < 0)) return false;
   // In a tie, a younger peer must not try, because it may excuse a restart from before this peer's
   // last quorum (rule 13.19).
   if (2 * wait.refusing >= wait.listed) return false;
   const blocking = contacts.all.filter(({ address }) => wait.addresses?.includes(address));
   return blocking.some(({ result }) => result !== null && now - result.since >= leaseMs);
+}
+
+export function yieldsToRefusal({ leads, wait }: Report): boolean {
+  return !leads && wait?.code === 'refusing-addresses';
 }
 
 /**

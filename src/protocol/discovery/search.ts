@@ -8,7 +8,7 @@ import { type Contact, freshMs, freshReports, isHeard, isInLatestList } from './
 import type { DiscoveryState } from './discovery-state.ts';
 import { queryGuideAt } from './pacing.ts';
 import { pollMs } from './platform.ts';
-import { isCutOff, shouldYield } from './reachability.ts';
+import { isCutOff, shouldYield, yieldsToRefusal } from './reachability.ts';
 import { byPlaceInLine, type Place, type Wait } from './report.ts';
 
 /**
@@ -193,8 +193,7 @@ function tryToBootstrap(state: DiscoveryState, contacts: readonly Contact[]): Wa
 function suspectsFirewall(state: DiscoveryState, contacts: readonly Contact[]): boolean {
   const { booting, bootstrap, options, own } = state;
   if (!options.platform.listsPods) return false;
-  const reports = freshReports(contacts, own.now);
-  if (reports.some(({ leads, wait }) => !leads && wait?.code === 'refusing-addresses')) return true;
+  if (freshReports(contacts, own.now).some(yieldsToRefusal)) return true;
   return contacts.some((contact) => {
     const { address, result } = contact;
     if (result?.kind !== 'refuses' || !bootstrap.isCurrent(contact)) return false;
