@@ -31,7 +31,7 @@
 
 import { greater, noStamp } from '../model/clock.ts';
 import type { PeerId, Stamp } from '../model/ids.ts';
-import { type Contact, freshReports, isInLatestList, isListed, type Query } from './contacts.ts';
+import { type Contact, freshReports, isListed, type Query } from './contacts.ts';
 import type { DiscoveryOptions } from './own-state.ts';
 import type { BootingContainer } from './pod-facts.ts';
 import { byPlaceInLine, type Report, type Result, showsExit, type Wait } from './report.ts';
@@ -433,7 +433,8 @@ export class Bootstrap {
       // Kubernetes reports every exit, so a running container's refusal proves none. Other sources
       // may list an exited instance forever, and it must not block every bootstrap.
       if (!this.#options.platform.listsPods) return [];
-      return refusing.filter((it) => isInLatestList(it) && !containerAt(it));
+      // This includes a pod that has just left the list, because it may only have lost its label.
+      return refusing.filter((it) => !containerAt(it));
     }
     // Container restarts excuse the refusals in a tie. If most addresses refuse, they may be a
     // majority behind a firewall, which bootstraps its own mesh if it runs 0.7.2.
