@@ -78,7 +78,8 @@ export const listingScopes: readonly BootstrapScope[] = [
     peers: ['new', 'new', 'voter', 'later', 'holder', 'new'],
     neverListed: 'e',
     victims: 'cd',
-    budgets: { ...handoff, beats: 3, delays: 1, crashes: 2 },
+    // A crashed pod blocks the bootstrap for 3 s after it leaves the list (rule 13.8).
+    budgets: { ...handoff, beats: 4, delays: 1, crashes: 2 },
     prelude: `list a, start d, publish d, late-report c>d, quorum d, vote c>d, crash c, unlist c,
       ask a>b, ask a>c, ask a>f`,
     goals: ['lock expires', 'opens after all delays', 'opens after all crashes'],
