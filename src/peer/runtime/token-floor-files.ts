@@ -12,10 +12,14 @@ import { type Stamp, stamp, wallMs } from '../../protocol/model/ids.ts';
 import { codeOf } from '../api/thrown-values.ts';
 import { callInPool } from './disk-thread.ts';
 import { wallNow } from './node-runtime.ts';
+import { nodeTimers } from './node-timers.ts';
 import type { TokenFloor } from './runtime.ts';
 
 /** A bootstrap takes longer than this, so restarts do not push tokens ahead of the wall clock. */
 const leadMs = 200;
+
+/** A bound is raised this early, so that under steady load its save can wait for the callback. */
+const reserveMs = 50;
 
 /**
  * Covers the renames that a power failure or a stalled disk has lost. Linux writes them within
@@ -59,10 +63,11 @@ export class TokenFloorFiles implements TokenFloor {
   }
 
   cover(token: Stamp): void {
-    if (token <= this.#bound) return;
+    if (stampAfter(token, reserveMs) <= this.#bound) return;
+    const isCovered = token <= this.#bound;
     this.#bound = stampAfter(token, leadMs);
     this.#unsaved = `${this.#bound}-${Math.floor(wallNow())}`;
-    if (!this.#isSaving) void this.#saveAll();
+    if (!this.#isSaving) void this.#saveAll(isCovered);
   }
 
   saveNow(): void {
@@ -79,8 +84,9 @@ export class TokenFloorFiles implements TokenFloor {
   }
 
   /** Uses the pool, because a thread of its own would cost every process that takes a lock 9 MB. */
-  async #saveAll(): Promise<void> {
+  async #saveAll(canWait: boolean): Promise<void> {
     this.#isSaving = true;
+    if (canWait) await new Promise((resolve) => nodeTimers.setImmediate(resolve));
     for (let name = this.#unsaved; name !== null; name = this.#unsaved) {
       await this.#save(name).catch(this.#report);
       if (this.#unsaved === name) this.#unsaved = null;
