@@ -5,6 +5,7 @@ import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
 import { runUnderPm2 } from '../../support/pm2-instance.ts';
+import { isWindows } from '../../support/systems.ts';
 import { unsafeSetupCases } from './unsafe-setup-cases.ts';
 
 const secret = '5be1f0c2a7d94e38b6015c9f7a2d8e43';
@@ -19,7 +20,10 @@ async function takeLock(options?: PeerOptions): Promise<string> {
   return await peer.withLock('invoice:42', () => 'held');
 }
 
-test.each(Object.entries(unsafeSetupCases))('%s', (_, run) => run());
+test.for(Object.entries(unsafeSetupCases))('%s', ([name, run], { skip }) => {
+  skip(isWindows && name.includes('release'), 'Wine cannot create the link');
+  run();
+});
 
 test.each<[object, string]>([
   [{ discover: undefined }, 'discover'],

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { isWindows } from '../../support/systems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const stateFile = '~/.billing/state';
@@ -70,7 +71,7 @@ test('if both files exist, the error names both, and neither changes', async () 
   expect(contents()).toEqual(before);
 });
 
-test('a link named ~ to the home directory is no conflict', async () => {
+test.skipIf(isWindows)('a link named ~ to the home directory is no conflict', async () => {
   symlinkSync(home, join(home, 'release-1', '~'), 'junction');
   const first = await run({ stateFile: literal }, 600_000);
   expect((await run({ stateFile })).token).toBeGreaterThan(first.token);
