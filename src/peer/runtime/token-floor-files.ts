@@ -32,13 +32,15 @@ const floorName = /^(\d+)-(\d+)$/;
 
 export class TokenFloorFiles implements TokenFloor {
   onError = (_error: unknown): void => {};
+  saving: Promise<void> | null = null;
   readonly #directory: string;
   #bound: Stamp = noStamp;
   /** The file name for `#bound`, until it is on the disk. */
   #unsaved: string | null = null;
   /** The path of this peer's file, or `null` before its first save. */
   #saved: string | null = null;
-  #isSaving = false;
+  /** Whether `saveNow` has replaced the background save, which then creates nothing more. */
+  #isFinal = false;
 
   /** @param parent the value of `discover` */
   constructor(parent: string) {
@@ -67,10 +69,11 @@ export class TokenFloorFiles implements TokenFloor {
     const isCovered = token <= this.#bound;
     this.#bound = stampAfter(token, leadMs);
     this.#unsaved = `${this.#bound}-${Math.floor(wallNow())}`;
-    if (!this.#isSaving) void this.#saveAll(isCovered);
+    this.saving ??= this.#saveAll(isCovered);
   }
 
   saveNow(): void {
+    this.#isFinal = true;
     const name = this.#unsaved;
     if (name === null) return;
     this.#unsaved = null;
@@ -85,13 +88,12 @@ export class TokenFloorFiles implements TokenFloor {
 
   /** Uses the pool, because a thread of its own would cost every process that takes a lock 9 MB. */
   async #saveAll(canWait: boolean): Promise<void> {
-    this.#isSaving = true;
     if (canWait) await new Promise((resolve) => nodeTimers.setImmediate(resolve));
     for (let name = this.#unsaved; name !== null; name = this.#unsaved) {
       await this.#save(name).catch(this.#report);
       if (this.#unsaved === name) this.#unsaved = null;
     }
-    this.#isSaving = false;
+    this.saving = null;
   }
 
   async #save(name: string): Promise<void> {
@@ -109,8 +111,8 @@ export class TokenFloorFiles implements TokenFloor {
 
   /** Never creates the discovery directory, because only discovery checks its owner and mode. */
   async #create(path: string): Promise<void> {
-    await callInPool('mkdir', this.#directory, 0o700).catch(this.#report);
-    await callInPool('appendFile', path, '', { mode: 0o600 });
+    if (!this.#isFinal) await callInPool('mkdir', this.#directory, 0o700).catch(this.#report);
+    if (!this.#isFinal) await callInPool('appendFile', path, '', { mode: 0o600 });
   }
 
   /** Returns the files among `names` that `own` makes obsolete. They would otherwise accumulate. */

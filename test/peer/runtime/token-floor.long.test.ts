@@ -3,7 +3,9 @@
 import { execFileSync } from 'node:child_process';
 import fs, { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { callInPool } from '../../../src/peer/runtime/disk-thread.ts';
 import { aheadMs, stampAt } from '../../../src/protocol/model/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
@@ -133,4 +135,27 @@ test('a disk that takes no writes costs no grant, and is logged once', async () 
   expect(logger.warn.mock.calls.map(([, message]) => message)).toEqual([
     expect.stringMatching(/^Cannot keep the latest fencing token in .*no space left on device/),
   ]);
+});
+
+test('no write follows close(), so that the caller can remove the directory', async () => {
+  const { mkdir } = fs.promises;
+  const steps = [];
+  const peer = await createTestPeer({ discover: temporaryFolder() });
+  const spies = [
+    vi.spyOn(fs.promises, 'appendFile').mockImplementation(async () => steps.push('append')),
+    // The first save is still creating the directory when the peer saves synchronously.
+    vi.spyOn(fs.promises, 'mkdir').mockImplementation(async (path, mode) => {
+      while (!fs.existsSync(path)) await nextTurn();
+      await nextTurn();
+      steps.push('mkdir');
+      return await mkdir(path, mode);
+    }),
+  ];
+  for (const spy of spies) onTestFinished(() => spy.mockRestore());
+  await tokenFrom(peer);
+  await peer.close();
+  steps.push('closed');
+  await callInPool('readdir', '.');
+  await callInPool('readdir', '.');
+  expect(steps).toEqual(['mkdir', 'closed']);
 });
