@@ -5,7 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { existsSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { until } from '../until.ts';
 import type { HolderCalls } from './holder-program.ts';
 import { type Holder, Machine } from './machine.ts';
@@ -18,7 +20,19 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
   'a full backlog': paused('with a full backlog', 'EAGAIN'),
   'a full backlog on macOS': paused('with a full backlog', 'EAGAIN'),
   'a deleted file': paused('without its file', 'ENOENT'),
-  'an ended thread': async (machine) => holdAndEnd(await machine.start({}, 'thread'), 'kill'),
+  'an ended thread': async (machine) => {
+    const holder = await machine.start({}, 'thread');
+    await holder.ask('hold', 'x');
+    // A thread that is terminated while it opens its token floor leaves that file open in this
+    // process, and Windows then cannot remove the directory.
+    const floor = join(machine.folder, 'token-floor');
+    await until(
+      'the floor is saved',
+      async () => existsSync(floor) && readdirSync(floor).length > 0,
+    );
+    await holder.ask('state');
+    await holder.end('kill');
+  },
   'a killed lockmesh run': async (machine) => (await machine.run('x')).end('kill'),
   'an exit beside a child': besideChild('exit'),
   'an exception beside a child': besideChild('crash'),
