@@ -29,6 +29,8 @@ export async function requireJobs(release: string, today: string): Promise<strin
       await nextFire(mesh, ['timed']);
     }
     const last = await nextFire(mesh, [...namedJobs, 'frequent']);
+    // A quick upgrade may span only one of this job's runs, which are 6 s apart.
+    await mesh.until('the rare job has run again', () => secondsOf(mesh, 'rare').length >= 2);
     await Promise.all(mesh.names.map((name) => mesh.close(name, lease)));
     requireSingleFires(mesh);
     const seconds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
@@ -38,7 +40,6 @@ export async function requireJobs(release: string, today: string): Promise<strin
     }
     const runs = secondsOf(mesh, 'frequent').filter((second) => seconds.includes(second)).length;
     assert(runs <= seconds.length, `A job without a due time ran ${runs} times`);
-    assert(secondsOf(mesh, 'rare').length >= 2, 'The rare job without a due time has stopped');
     summary = `no duplicates in ${seconds.length} s. The job without a due time ran ${runs} times`;
   });
   return summary;
