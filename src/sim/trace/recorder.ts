@@ -87,7 +87,7 @@ export class TraceRecorder implements WorldListener {
     }
   }
 
-  /** Adds a field instead of an event, because released programs know all event types. */
+  /** Adds the request to the latest event, because trace format 3 has no event type for it. */
   onRequest(request: SeenRequest): void {
     const last = this.#events.at(-1);
     if (last === undefined || last.type === 'violation') return;
