@@ -26,6 +26,12 @@ const intervalMsMin = 100;
 /** Maximum interval. A greater number is probably a timestamp. */
 const intervalMsMax = 1e12;
 
+/**
+ * Node accepts some abbreviations, but reads BST as Dhaka, and follows daylight saving time for PST
+ * but not for EST. The exceptions have only one meaning.
+ */
+const ambiguousZone = /^(?!GMT|UCT|[CEMW]ET|[CE]AT|[HJ]ST)[a-z]{2}T$/i;
+
 /** @throws `TypeError` for an invalid `when` or `timezone` */
 export function timetableOf(when: unknown, timezone: unknown, now: number): Timetable {
   if (typeof when === 'number') return intervalTable(when, timezone);
@@ -61,19 +67,23 @@ function intervalTable(ms: number, timezone: unknown): Timetable {
 function zoneOf(timeZone: unknown): Croner.CronOptions {
   // Use an offset for UTC, so that the process does not have to load the time zone data.
   if (timeZone === undefined) return { utcOffset: 0 };
-  if (typeof timeZone === 'string' && isZone(timeZone)) return { timezone: timeZone };
-  return throwInvalid(
-    act,
-    `the "timezone" option must be an IANA time zone name such as 'Europe/Berlin'`,
-    timeZone,
+  const rule = `the "timezone" option must be an IANA time zone name such as 'Europe/Berlin'`;
+  if (typeof timeZone !== 'string') return throwInvalid(act, rule, timeZone);
+  const resolved = resolveZone(timeZone) ?? throwInvalid(act, rule, timeZone);
+  if (!ambiguousZone.test(timeZone)) return { timezone: timeZone };
+  throw new TypeError(
+    `Cannot ${act}: the time zone abbreviation ${describeValue(timeZone)} is ambiguous, and Node ` +
+      `would read it as ${resolved}. Set the "timezone" option to the IANA name of the place ` +
+      "that you mean, such as 'Europe/London' or 'America/New_York'",
   );
 }
 
-function isZone(timeZone: string): boolean {
+/** @returns the canonical name, or `null` if the time zone is unknown */
+function resolveZone(timeZone: string): string | null {
   try {
-    return Boolean(new Intl.DateTimeFormat('en', { timeZone }));
+    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
   } catch {
-    return false;
+    return null;
   }
 }
 
