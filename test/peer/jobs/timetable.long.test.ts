@@ -154,6 +154,43 @@ test.each([
   expectDue(when, undefined, thursday, expected);
 });
 
+test.each([
+  ['0 22-6 * * *', '0 0-6,22,23 * * *'],
+  ['58-1 59-0 12,23-0 * * *', '0,1,58,59 0,59 0,12,23 * * *'],
+  ['0 21-6/2 * * *', '0 1,3,5,21,23 * * *'],
+  ['0 20-1/6 * * *', '0 20 * * *'],
+  ['0 9 30-2 * *', '0 9 1,2,30,31 * *'],
+  ['0 9 1 November-feb *', '0 9 1 1,2,11,12 *'],
+  ['0 9 * * FRI-MON', '0 9 * * 0,1,5,6'],
+  ['0 9 * * 6-0', '0 9 * * 0,6'],
+  ['0 9 * * 7-2', '0 9 * * 0,1,2'],
+  ['0 9 * * MON-SUN/2', '0 9 * * 0,1,3,5'],
+  ['0 9 * * THU-TUE/2', '0 9 * * 1,4,6'],
+  ['0 9 1-7 * +SAT-MON', '0 9 1-7 * +0,1,6'],
+  ['0 0 22-6 * * ?', '0 0-6,22,23 * * *'],
+  ['50-5 9 ? DEC-JAN 7-2 *', '0-5,50-59 9 * 1,12 0,1,6'],
+  ['0 0 3 * * ? *', '0 3 * * *'],
+  ['30 0 12 ? * 2 *', '30 0 12 * * MON'],
+  ['0 0 23-1 ? * FRI-MON *', '0 0,1,23 * * 0,1,5,6'],
+])('%j means %j', (when, spelledOut) => {
+  const times = dueTimes(spelledOut, undefined, thursday, 20);
+  expect(dueTimes(when, undefined, thursday, 20)).toEqual(times);
+});
+
+test.each(['BST', 'bst', 'AST', 'EST', 'PST', 'IST'])('the time zone %s is rejected', (zone) => {
+  expect(() => timetableOf('0 9 * * *', zone, 0)).toThrow(`"${zone}" is ambiguous`);
+});
+
+test.each([
+  ['UTC', '07-01T09'],
+  ['GMT', '07-01T09'],
+  ['CET', '07-01T07'],
+  ['JST', '07-01T00'],
+  ['EST5EDT', '07-01T13'],
+])('in the time zone %s, 9:00 is at %s', (zone, expected) => {
+  expectDue('0 9 1 7 *', zone, thursday, expected);
+});
+
 test.each(['0 20 4 ? * 1', '20 4 ? * 1', '0 20 4 5,12 * ?', '20 4 5,12 * ?'])(
   '%j is not read as an AWS expression',
   (when) => expectDue(when, undefined, thursday, '01-05T04:20:00 01-12T04:20:00'),
@@ -169,6 +206,10 @@ test.each([
   ['0 9 ? * 0 *', 'dayOfWeek: 0'],
   ['0 9 ? * 8 *', 'dayOfWeek: 8'],
   ['0 25-2 * * ? *', 'larger'],
+  ['0 9 5-0 * *', 'larger'],
+  ['0 22-6/0 * * *', 'stepping: 0'],
+  ['0 0 9 * * ? 2030', 'the year must be "*"'],
+  ['0 0 9 * * 1 *', 'five or six fields'],
   ['60/5 * * * *', 'minute: 60'],
   ['cron(0 9 * * ? *)', 'must not be wrapped in cron(...)'],
   ['TZ=Europe/Berlin 0 9 * * *', 'the "timezone" option'],

@@ -12,22 +12,22 @@ export interface CronExpression {
 
 const act = 'schedule';
 
-/**
- * Excludes dates and a seventh field (the year). croner accepts both, but such a schedule would
- * end.
- */
+/** Excludes dates and years. croner accepts both, but such a schedule would end. */
 const cronShape = /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/;
 
 /** A number after `#` or `/` is a count, not a weekday. */
 const weekdayNumber = /(?<![#/\d])\d+/g;
 
-const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
+export const weekdays: readonly string[] =
+  'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ');
 
-const months =
-  'January February March April May June July August September October November December';
+export const months: readonly string[] =
+  'January February March April May June July August September October November December'.split(
+    ' ',
+  );
 
 /** croner knows only the first three letters of these names. */
-const fullName = new RegExp([...weekdays, ...months.split(' ')].join('|'), 'gi');
+const fullName = new RegExp([...weekdays, ...months].join('|'), 'gi');
 
 /**
  * Detects the dialect, and returns the pattern for croner, which checks the field values later.
@@ -44,14 +44,15 @@ export function expressionOf(when: unknown): CronExpression {
   }
   if (pattern.startsWith('cron('))
     throwInvalid(act, 'an AWS expression must not be wrapped in cron(...)', when);
+  const fields = pattern.split(/\s+/);
+  if (hasYear(fields)) return withoutYear(fields);
   if (!cronShape.test(pattern)) {
     throw new TypeError(
       `Cannot ${act}: ${describeValue(when)} is not a valid schedule. Use a cron expression with ` +
         "five or six fields, such as '0 3 * * *', or an interval in milliseconds (as a number)",
     );
   }
-  const fields = pattern.split(/\s+/);
-  return isAws(fields) ? fromAws(fields) : { pattern, sunday: 0 };
+  return { pattern, sunday: 0 };
 }
 
 function abbreviate(expression: string): string {
@@ -59,33 +60,32 @@ function abbreviate(expression: string): string {
 }
 
 /**
- * Returns whether this is an AWS expression, which must have `?` as its day or weekday. In other
+ * Returns whether this is an AWS expression, or a Quartz expression with seven fields, which adds
+ * the second in front. Both end with the year, and must have `?` as their day or weekday. In other
  * six-field dialects, those two positions contain the hour and the month.
  */
-function isAws(fields: readonly string[]): boolean {
-  return fields.length === 6 && (fields[2] === '?' || fields[4] === '?');
+function hasYear(fields: readonly string[]): boolean {
+  if (fields.length !== 6 && fields.length !== 7) return false;
+  return fields.at(-4) === '?' || fields.at(-2) === '?';
 }
 
-function fromAws(fields: readonly string[]): CronExpression {
-  const [minute, hour = '', day, month, weekday = '', year] = fields;
+function withoutYear(fields: readonly string[]): CronExpression {
+  const [weekday = '', year] = fields.slice(-2);
   const reject = (rule: string): never => {
+    const format =
+      fields.length === 6
+        ? 'A six-field expression with "?" as its third or fifth field is parsed in the AWS ' +
+          'format (minute hour day month weekday year)'
+        : 'A seven-field expression is parsed in the Quartz format ' +
+          '(second minute hour day month weekday year)';
     throw new TypeError(
-      `Cannot ${act}: ${rule}, received ${describeValue(fields.join(' '))}. A six-field ` +
-        'expression with "?" as its third or fifth field is parsed in the AWS format ' +
-        '(minute hour day month weekday year)',
+      `Cannot ${act}: ${rule}, received ${describeValue(fields.join(' '))}. ${format}`,
     );
   };
   if (year !== '*') reject('the year must be "*"');
   if (fields.filter((field) => field === '?').length > 1) reject('only one field may be "?"');
-
-  // Rewrite two AWS forms that croner does not support: hour ranges that wrap around midnight, and
-  // a lone L for Saturday.
-  const hours = hour.split(',').map((range) => {
-    const [, from, to] = /^(\d+)-(\d+)$/.exec(range) ?? [];
-    return Number(from) > Number(to) ? `${from}-23,0-${to}` : range;
-  });
-  const pattern = [minute, hours.join(','), day, month, weekday.replace(/^L$/i, 'SAT')].join(' ');
-  return { pattern, sunday: 1 };
+  // croner does not read a lone L as Saturday.
+  return { pattern: [...fields.slice(0, -2), weekday.replace(/^L$/i, 'SAT')].join(' '), sunday: 1 };
 }
 
 /**
@@ -97,7 +97,7 @@ function fromAws(fields: readonly string[]): CronExpression {
  */
 export function ambiguityOf(when: unknown): string | null {
   if (typeof when !== 'string' || !when.includes('?')) return null;
-  // The last field is the weekday, except in an AWS expression, where it is always `*`.
+  // The last field is the weekday, or else the year, which is always `*`.
   const field = when.trim().split(/\s+/).at(-1) ?? '';
   const numbers = [...new Set(field.match(weekdayNumber)?.map(Number))];
   if (numbers.length === 0) return null;

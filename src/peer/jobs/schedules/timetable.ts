@@ -7,6 +7,7 @@ import { describeValue } from '../../api/words.ts';
 import { throwInvalid } from '../../options/checks.ts';
 import { dateOf } from '../../runtime/iso-time.ts';
 import { type CronExpression, expressionOf } from './cron-dialects.ts';
+import { splitWrappingRanges } from './cron-ranges.ts';
 
 /** The due times before and after a given time, in milliseconds since the Unix epoch. */
 export interface Span {
@@ -35,7 +36,7 @@ const ambiguousZone = /^(?!GMT|UCT|[CEMW]ET|[CE]AT|[HJ]ST)[a-z]{2}T$/i;
 /** @throws `TypeError` for an invalid `when` or `timezone` */
 export function timetableOf(when: unknown, timezone: unknown, now: number): Timetable {
   if (typeof when === 'number') return intervalTable(when, timezone);
-  const timetable = cronTable(expressionOf(when), zoneOf(timezone));
+  const timetable = cronTable(splitWrappingRanges(expressionOf(when)), zoneOf(timezone));
   try {
     timetable(now);
   } catch (cause) {
