@@ -6,8 +6,8 @@ import { messageOf } from '../api/thrown-values.ts';
 /**
  * The lifecycle of a peer. Only `MeshPeer` changes it.
  *
- *     open ──close({ drain })──▶ draining ──▶ closing ──▶ closed
- *       └──close(), a bug, or another process with this ID──▶ closing
+ *     open ──close() with `drain`, or with a job to finish──▶ draining ──▶ closing ──▶ closed
+ *       └──any other close(), a bug, or another process with this ID──▶ closing
  */
 export class Lifecycle {
   state: 'open' | 'draining' | 'closing' | 'closed' = 'open';
@@ -15,6 +15,11 @@ export class Lifecycle {
   drainMs = 0;
   /** The fatal error that closed the peer, if any. */
   failure: LockmeshError | undefined;
+
+  /** Whether the peer is draining only for the job runs that no instance would retry. */
+  get waitsOnlyForJobs(): boolean {
+    return this.state === 'draining' && this.drainMs === 0;
+  }
 
   /** @param act the start of the message, such as `Cannot query` */
   closedError(act: string): PeerClosedError {

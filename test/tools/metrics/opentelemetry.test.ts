@@ -94,7 +94,7 @@ test('each scheduled run is its own trace, which contains the spans of its work'
     span.end();
   });
   await world.advance(41_000);
-  await world.run(peer.close());
+  await world.run(peer.close({ drain: 0 }));
 
   const spans = exporter.getFinishedSpans();
   const traceOf = (root) =>

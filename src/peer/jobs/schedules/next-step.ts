@@ -185,6 +185,12 @@ export function attemptsAllowed(run: Attempt, instance: Instance): number {
   return 1 + retries + (retries > 0 ? freeInterruptionsOf(run) : 0) + (catchesUp ? 1 : 0);
 }
 
+/** Returns whether no retry would follow if `close()` interrupted the attempt (rule 15.21). */
+export function isFinalAttempt(run: Attempt, instance: Instance): boolean {
+  const interrupted = { ...run, interruptions: (run.interruptions ?? 0) + 1 };
+  return run.attempt >= attemptsAllowed(interrupted, instance);
+}
+
 /** After a full shutdown, `catchUp` reruns an unsuccessful run, but only once (rule 15.20). */
 function hasExtraAttempt(run: Attempt, { calledAt, policy }: Instance): boolean {
   const isInWindow = Math.max(0, calledAt - run.fire) < (policy.catchUpMs ?? 0);

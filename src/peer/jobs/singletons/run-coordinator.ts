@@ -33,7 +33,7 @@ export function createRunCoordinator(
   singletons: Singletons,
   options: RunCoordinatorOptions | undefined,
 ): RunCoordinator {
-  const { core, lifecycle, runtime } = singletons.context;
+  const { calls, core, lifecycle, runtime } = singletons.context;
   const act = 'create a run coordinator';
   const { overlap: given = true } = optionsOf(options, act, ['overlap']);
   const overlap = flagOf(given, 'overlap', act);
@@ -49,7 +49,10 @@ export function createRunCoordinator(
       const { occurrence, name } = partsOf(lockName);
       const job = { name, rememberMs: keptMs(ttlMs), overlap };
       const wasOpen = lifecycle.state === 'open';
-      const run = await singletons.begin({ job, occurrence, lockName }).catch((error: unknown) => {
+      const decided = singletons.begin({ job, occurrence, lockName }, ({ lock }) => {
+        calls.finalRuns.add(lock.grant, 'unknown');
+      });
+      const run = await decided.catch((error: unknown) => {
         if (wasOpen && isClosedByProgram(error)) return null;
         throw error;
       });

@@ -1,0 +1,60 @@
+/**
+ * Tracks the job runs that no instance would retry, and the locks that they may need. `close()`
+ * without `drain` lets these runs finish, and stops everything else at once (rule 15.38).
+ */
+
+import type { Grant, Grants } from './held-lock.ts';
+
+/** The locks of the callbacks that started a run, or `unknown` if other code calls its work. */
+type Enclosing = readonly Grant[] | 'unknown';
+
+export class FinalRuns {
+  /** Keyed by the run's lock. A run counts until that lock is gone, so its outcome is recorded. */
+  readonly #runs = new Map<Grant, Enclosing>();
+
+  constructor(grants: Grants) {
+    grants.onForgotten = (grant) => this.#runs.delete(grant);
+  }
+
+  get isEmpty(): boolean {
+    return this.#runs.size === 0;
+  }
+
+  /** Whether a run, such as a node-cron task, may have made any call and may hold any lock. */
+  get mayNeedAnyLock(): boolean {
+    return [...this.#runs.values()].includes('unknown');
+  }
+
+  add(grant: Grant, enclosing: Enclosing): void {
+    if (grant.state !== 'held') return;
+    // Overlapping untimed runs share a lock.
+    const earlier = this.#runs.get(grant) ?? [];
+    if (earlier === 'unknown' || enclosing === 'unknown') this.#runs.set(grant, 'unknown');
+    else this.#runs.set(grant, [...new Set([...earlier, ...enclosing])].filter(isHeld));
+  }
+
+  hasAnyOf(grants: readonly Grant[]): boolean {
+    return grants.some((grant) => this.#runs.has(grant));
+  }
+
+  hasAnyExcept(grants: readonly Grant[]): boolean {
+    for (const grant of this.#runs.keys()) if (!grants.includes(grant)) return true;
+    return false;
+  }
+
+  /** Returns the locks among `grants` that no run can need. */
+  unneeded(grants: readonly Grant[]): readonly Grant[] {
+    if (this.mayNeedAnyLock) return [];
+    const needed = new Set([...this.#runs].flat(2));
+    for (const run of this.#runs.keys()) if (run.occurrenceGrant) needed.add(run.occurrenceGrant);
+    return grants.filter((grant) => {
+      // A lock from `acquire` belongs to no callback, so any run may rely on it.
+      const isAcquired = grant.isReturned && !grant.expectsWaiters;
+      return !(isAcquired || grant.isForFinalRun || needed.has(grant));
+    });
+  }
+}
+
+function isHeld({ state }: Grant): boolean {
+  return state === 'held';
+}
