@@ -51,6 +51,11 @@ export class RunFiles {
           if (files.has(file)) files.set(file, `${files.get(file)}${text}`);
         });
       },
+      appendNow: (name, text) => {
+        const place = this.#locate(name);
+        this.#create(place);
+        place.files.set(place.file, `${read(place)}${text}`);
+      },
       flush: (name) => later('flush', name, (place) => void read(place)),
       rename: (from, to) =>
         later('rename', from, (place) => {

@@ -1,0 +1,215 @@
+/**
+ * Saves the due times and IDs of singleton runs in single-host mode, so that a later mesh does not
+ * repeat them. Within one mesh, only the records count. A disk fault causes a warning, and never
+ * stops a job (rule 15.35).
+ */
+
+import { codeOf } from '../../api/thrown-values.ts';
+import type { PeerContext } from '../../driver/peer-context.ts';
+import type { Directory } from '../../runtime/runtime.ts';
+import { wait } from '../../runtime/wait.ts';
+import { removedAfterMs } from '../schedules/saved-runs.ts';
+import { slowDiskError } from '../schedules/schedule-warnings.ts';
+import type { Job, JobCall } from './job-call.ts';
+import { dayMs } from './job-record.ts';
+import { diskWarning } from './job-warnings.ts';
+import { aheadMsMax } from './occurrence.ts';
+import {
+  fileNameOf,
+  formatLine,
+  keyOf,
+  parseFileName,
+  parseLines,
+  type SavedOccurrence,
+  shardOf,
+} from './saved-occurrence-format.ts';
+
+const subdirectory = 'occurrences';
+
+/** Maximum wait for one read or save. */
+const waitMsMax = 1_000;
+
+/** A wait consists of ticks, so that a blocked event loop does not look like a slow disk. */
+const ticksMax = 10;
+
+/** Number of unfinished tasks at which a stalled disk gets no further saves. */
+const overdueMax = 10_000;
+
+/** How long an expired file stays, for calls that began earlier. Also the interval of the sweep. */
+const graceMs = 300_000;
+
+/** The saved attempts of one shard, by key. */
+type Shard = ReadonlyMap<string, readonly SavedOccurrence[]>;
+
+/** What this peer has read since it entered the mesh with this origin. */
+interface Reading {
+  readonly origin: number;
+  names: Promise<readonly string[]> | null;
+  readonly shards: Map<string, Promise<Shard>>;
+}
+
+export class SavedOccurrences {
+  readonly #context: PeerContext;
+  readonly #directory: Directory;
+  /** The file and the withdrawing line of each call that is saved, but has not started. */
+  readonly #unstarted = new Map<JobCall, { readonly file: string; readonly line: string }>();
+  #reading: Reading | null = null;
+  /** Number of unfinished tasks that no call waits for anymore. */
+  #overdue = 0;
+  #sweptAt = -Infinity;
+
+  constructor(context: PeerContext, directory: Directory) {
+    this.#context = context;
+    this.#directory = directory;
+  }
+
+  /**
+   * Returns whether an earlier mesh has run the occurrence. Call it right after reading the record.
+   * The earlier meshes can then start no more runs, so each file needs only one read per mesh.
+   */
+  async has(call: JobCall): Promise<boolean> {
+    const { job, occurrence, start, tokens } = call;
+    const key = keyOf(this.#context.options.mesh.name, call);
+    const shard = await this.#briefly(job, this.#shard(shardOf(call, key), start.wall));
+    return (shard?.get(key) ?? []).some(({ keepMs, savedAt, token }) => {
+      // An ID may recur, so a clock that was far ahead must not block it.
+      if (occurrence.kind === 'text' && savedAt > start.wall + aheadMsMax) return false;
+      return start.wall < savedAt + keepMs && !tokens.includes(token);
+    });
+  }
+
+  /** Saves the call's occurrence, before its record is written. Never rejects. */
+  async save(call: JobCall, token: number): Promise<void> {
+    const { mesh, options, runtime } = this.#context;
+    const { job, occurrence } = call;
+    const rememberMs = Math.max(job.rememberMs, occurrence.kind === 'time' ? dayMs : 0);
+    if (rememberMs === 0 || this.#overdue >= overdueMax) return;
+    const saved = {
+      key: keyOf(options.mesh.name, call),
+      origin: mesh.state.origin,
+      token,
+      savedAt: Math.floor(runtime.wall()),
+      // No limit of the mesh applies to the files, so they must expire.
+      keepMs: Math.min(rememberMs, removedAfterMs),
+    };
+    const file = `${subdirectory}/${fileNameOf(shardOf(call, saved.key), saved)}`;
+    this.#unstarted.set(call, { file, line: formatLine({ ...saved, keepMs: 0 }) });
+    const saving = this.#append(file, formatLine(saved));
+    this.#sweep().catch(ignore);
+    await this.#briefly(job, saving);
+  }
+
+  /** Makes the call's save final. */
+  keep(call: JobCall): void {
+    this.#unstarted.delete(call);
+  }
+
+  /** Withdraws the save of a call whose work has not started. Never rejects. */
+  async withdraw(call: JobCall): Promise<void> {
+    const withdrawal = this.#unstarted.get(call);
+    if (withdrawal === undefined) return;
+    await this.#briefly(call.job, this.#append(withdrawal.file, withdrawal.line));
+    this.#unstarted.delete(call);
+  }
+
+  /** Withdraws the saves of all calls that have not started. It blocks, so it is only for exit. */
+  withdrawAllNow(): void {
+    // A stalled disk would keep the process from exiting.
+    if (this.#overdue > 0) return;
+    for (const { file, line } of this.#unstarted.values()) {
+      try {
+        this.#directory.appendNow(file, line);
+      } catch {
+        // The occurrence counts as run, as it would after a crash.
+      }
+    }
+    this.#unstarted.clear();
+  }
+
+  #shard(name: string, calledAt: number): Promise<Shard> {
+    const { origin } = this.#context.mesh.state;
+    if (this.#reading?.origin !== origin)
+      this.#reading = { origin, names: null, shards: new Map() };
+    const reading = this.#reading;
+    const known = reading.shards.get(name);
+    if (known) return known;
+    const shard = this.#read(reading, name, calledAt - graceMs);
+    reading.shards.set(name, shard);
+    // The next call tries again.
+    shard.catch(() => {
+      reading.names = null;
+      reading.shards.delete(name);
+    });
+    return shard;
+  }
+
+  /** Reads the lines that earlier meshes have added to a shard, except in expired files. */
+  async #read(reading: Reading, shard: string, since: number): Promise<Shard> {
+    const attempts = new Map<string, SavedOccurrence[]>();
+    reading.names ??= this.#directory.list(subdirectory);
+    for (const name of await reading.names) {
+      const file = parseFileName(name);
+      if (file?.shard !== shard || file.expiresAt < since) continue;
+      const text = await this.#directory.read(`${subdirectory}/${name}`).catch(ignoreIfMissing);
+      for (const saved of parseLines(text ?? '')) {
+        if (saved.origin === reading.origin) continue;
+        attempts.set(saved.key, [...(attempts.get(saved.key) ?? []), saved]);
+      }
+    }
+    return attempts;
+  }
+
+  async #append(file: string, line: string): Promise<void> {
+    try {
+      await this.#directory.append(file, line);
+    } catch (error) {
+      ignoreIfMissing(error);
+      await this.#directory.createDirectory(subdirectory);
+      await this.#directory.append(file, line);
+    }
+  }
+
+  /** Deletes the expired files, including those of jobs that no longer exist. */
+  async #sweep(): Promise<void> {
+    const { lifecycle, runtime } = this.#context;
+    if (runtime.monotonic() < this.#sweptAt + graceMs) return;
+    this.#sweptAt = runtime.monotonic();
+    for (const name of await this.#directory.list(subdirectory)) {
+      const isExpired = (parseFileName(name)?.expiresAt ?? Infinity) < runtime.wall() - graceMs;
+      if (isExpired && lifecycle.state !== 'closed')
+        await this.#directory.remove(`${subdirectory}/${name}`).catch(ignore);
+    }
+  }
+
+  /**
+   * Waits for a task, for a second or a quarter of `maxHold`. While an earlier task is overdue, it
+   * waits only for a result that is already there.
+   *
+   * @returns `undefined`, with a warning, if the task fails or takes longer
+   */
+  async #briefly<T>({ maxHoldMs = Infinity, name }: Job, task: Promise<T>): Promise<T | undefined> {
+    const { runtime, warner } = this.#context;
+    const warn = (cause: unknown): undefined => {
+      warner.warnThrottled(diskWarning(name, this.#directory.path, cause), 'occurrences');
+    };
+    const outcome = task.catch(warn).then((value) => ({ value }));
+    const isStalled = this.#overdue > 0;
+    const tick = { runtime, ms: isStalled ? 0 : Math.min(waitMsMax, maxHoldMs / 4) / ticksMax };
+    for (let ticks = isStalled ? 1 : ticksMax; ticks > 0; ticks--) {
+      const done = await wait<Awaited<typeof outcome>>(tick, (end) => void outcome.then(end));
+      if (done) return done.value;
+    }
+    this.#overdue += 1;
+    void outcome.then(() => {
+      this.#overdue -= 1;
+    });
+    return warn(slowDiskError());
+  }
+}
+
+/** Rethrows any error except that a file or directory does not exist. */
+function ignoreIfMissing(error: unknown): undefined {
+  if (codeOf(error) !== 'ENOENT') throw error;
+}
+
+function ignore(): void {}
