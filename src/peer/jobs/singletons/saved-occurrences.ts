@@ -94,9 +94,11 @@ export class SavedOccurrences {
     };
     const file = `${subdirectory}/${fileNameOf(shardOf(call, saved.key), saved)}`;
     this.#unstarted.set(call, { file, line: formatLine({ ...saved, keepMs: 0 }) });
-    const saving = this.#append(file, formatLine(saved));
+    const saving = this.#briefly(job, this.#append(file, formatLine(saved)));
     this.#sweep().catch(ignore);
-    await this.#briefly(job, saving);
+    // The run's lock is already held, so a slow disk must not use up `maxHold`.
+    const ms = (job.maxHoldMs ?? Infinity) / 4;
+    await (ms < waitMsMax ? wait<void>({ runtime, ms }, (end) => void saving.then(end)) : saving);
   }
 
   /** Makes the call's save final. */
@@ -182,19 +184,19 @@ export class SavedOccurrences {
   }
 
   /**
-   * Waits for a task, for a second or a quarter of `maxHold`. While an earlier task is overdue, it
-   * waits only for a result that is already there.
+   * Waits up to a second for a task. While an earlier task is overdue, it waits only for a result
+   * that is already there.
    *
    * @returns `undefined`, with a warning, if the task fails or takes longer
    */
-  async #briefly<T>({ maxHoldMs = Infinity, name }: Job, task: Promise<T>): Promise<T | undefined> {
+  async #briefly<T>({ name }: Job, task: Promise<T>): Promise<T | undefined> {
     const { runtime, warner } = this.#context;
     const warn = (cause: unknown): undefined => {
       warner.warnThrottled(diskWarning(name, this.#directory.path, cause), 'occurrences');
     };
     const outcome = task.catch(warn).then((value) => ({ value }));
     const isStalled = this.#overdue > 0;
-    const tick = { runtime, ms: isStalled ? 0 : Math.min(waitMsMax, maxHoldMs / 4) / ticksMax };
+    const tick = { runtime, ms: isStalled ? 0 : waitMsMax / ticksMax };
     for (let ticks = isStalled ? 1 : ticksMax; ticks > 0; ticks--) {
       const done = await wait<Awaited<typeof outcome>>(tick, (end) => void outcome.then(end));
       if (done) return done.value;
