@@ -20,6 +20,8 @@ interface Watch {
   timer: Timer | null;
   /** Whether the last accepted connection ended with a reset. */
   wasReset: boolean;
+  /** When the voter last responded, or its host had not accepted the connection (wall clock). */
+  activeAt: number;
 }
 
 export class ExitWatches {
@@ -42,9 +44,19 @@ export class ExitWatches {
     return reset;
   }
 
+  /** The voters of `reset`, and since when each had ignored an accepted connection (rule 15.8). */
+  get hung(): ReadonlyMap<PeerId, number> {
+    const { reset } = this;
+    const watches = [...this.#watches].filter(([peer]) => reset.has(peer));
+    return new Map(watches.map(([peer, { activeAt }]) => [peer, activeAt]));
+  }
+
   /** Watches exactly these voters. @param voters their ids, by address */
   follow(voters: ReadonlyMap<string, PeerId>): void {
-    for (const [peer, { connection, timer }] of this.#watches) {
+    const now = this.#context.runtime.wall();
+    for (const [peer, watch] of this.#watches) {
+      const { connection, timer, wasReset } = watch;
+      if (!wasReset && !connection?.wasAccepted) watch.activeAt = now;
       if ([...voters.values()].includes(peer)) continue;
       this.#watches.delete(peer);
       timer?.cancel();
@@ -53,7 +65,7 @@ export class ExitWatches {
     for (const [address, peer] of voters) {
       if (this.#watches.has(peer)) continue;
       const url = urlAt(address, this.#context);
-      const watch = { url, connection: null, timer: null, wasReset: false };
+      const watch = { url, connection: null, timer: null, wasReset: false, activeAt: now };
       this.#watches.set(peer, watch);
       this.#dial(peer, watch);
     }
@@ -73,6 +85,7 @@ export class ExitWatches {
     connection.attach({
       // An exit sends a reset only if data is unread, and the voter may hang after the upgrade.
       onOpen: () => {
+        watch.activeAt = runtime.wall();
         const { greeting } = createHandshake(connection, { runtime, secrets: options.secrets });
         connection.send(greeting);
       },

@@ -1,19 +1,30 @@
 /**
- * Knows until when a different mesh may have started runs of which this mesh has no record
- * (rule 15.8). That happens if a deploy changes the secret, for example: a new peer waits while the
- * old mesh runs a job, and the old mesh's records end with it.
+ * Knows for which due times a different mesh may have started runs of which this mesh has no record
+ * (rule 15.8). A voter that is cut off runs the jobs alone, for example, and its records end with
+ * it. So do those of an old mesh that refuses the new peers after a change of the secret.
  */
 
-import type { BootstrappedMesh } from '../../../protocol/discovery/report.ts';
+import type { BootstrappedMesh, UnknownPeriod } from '../../../protocol/discovery/report.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 
 type Clocks = Pick<Runtime, 'monotonic' | 'wall'>;
 
-export const unknownRunCause: string =
-  'it was due while other instances refused this one, for example because of a different secret ' +
-  'or lockmesh version, and they may have run it.';
+export const unknownRunCauses: Readonly<Record<UnknownPeriod['cause'], string>> = {
+  refused:
+    'it was due while other instances refused this one, for example because of a different ' +
+    'secret or lockmesh version, and they may have run it.',
+  lost:
+    'the mesh lost its voters, for example to a network or host failure, and they may have run ' +
+    'it without the knowledge of the remaining instances.',
+};
 
-/** All times are on the monotonic clock, so that a clock correction cannot suspend the jobs. */
+/** Maximum number of periods to remember. Each bootstrap adds at most one. */
+const periodsMax = 100;
+
+/** A call for an older due time is a backfill, which the application makes on purpose. */
+const lateMsMax = 600_000;
+
+/** It stores monotonic times, so that a clock correction cannot suspend the jobs. */
 export class UnknownRuns {
   readonly #clocks: Clocks;
   #hasQuorum = false;
@@ -21,22 +32,27 @@ export class UnknownRuns {
   #isExcluded = false;
   /** When the current mesh was bootstrapped. Fixed voters do not know. */
   #formedAt = Infinity;
-  #until = -Infinity;
+  #periods: readonly UnknownPeriod[] = [];
 
   constructor(clocks: Clocks) {
     this.#clocks = clocks;
   }
 
-  /** A run that was due before this time may have started without a record. */
-  get until(): number {
-    if (!this.#isExcluded) return this.#until;
-    // A mesh that was already running has its own records of everything since its bootstrap.
-    return Math.max(this.#until, Math.min(this.#formedAt, this.#clocks.monotonic()));
+  /** Returns the period that contains a due time, on the wall clock. */
+  periodOf(due: number): UnknownPeriod | undefined {
+    const offsetMs = this.#offsetMs;
+    const period = this.#periodAt(due - offsetMs);
+    return period && shifted(period, offsetMs);
   }
 
-  /** `until` on the wall clock. */
-  get untilWall(): number {
-    return this.#clocks.wall() - (this.#clocks.monotonic() - this.until);
+  /** Returns the period in which a singleton was called or, if the call is late, was due. */
+  periodOfCall(
+    start: { readonly at: number; readonly wall: number },
+    occurrence: { readonly kind: string; readonly value?: unknown },
+  ): UnknownPeriod | undefined {
+    const due = occurrence.kind === 'time' ? Number(occurrence.value) : -Infinity;
+    const isLate = start.wall - due < lateMsMax;
+    return this.#periodAt(start.at) ?? (isLate ? this.periodOf(due) : undefined);
   }
 
   /** Notes a peer that cannot link with this one, because its secret or version differs. */
@@ -46,14 +62,40 @@ export class UnknownRuns {
 
   /** @param mesh `null` if the peer has resigned */
   onMesh(mesh: BootstrappedMesh | null): void {
-    const ageMs = this.#clocks.wall() - (mesh?.foundedAt ?? Infinity);
-    this.#formedAt = this.#clocks.monotonic() - ageMs;
+    this.#formedAt = (mesh?.foundedAt ?? Infinity) - this.#offsetMs;
+    if (mesh?.unknownRuns) this.#add(this.#beforeMesh(shifted(mesh.unknownRuns, -this.#offsetMs)));
   }
 
   onQuorum(isPresent: boolean): void {
     this.#hasQuorum = isPresent;
     if (!isPresent) return;
-    this.#until = this.until;
+    if (this.#isExcluded) this.#add(this.#exclusion);
     this.#isExcluded = false;
   }
+
+  #periodAt(at: number): UnknownPeriod | undefined {
+    const periods = this.#isExcluded ? [...this.#periods, this.#exclusion] : this.#periods;
+    return periods.findLast(({ from, until }) => from <= at && at < until);
+  }
+
+  get #exclusion(): UnknownPeriod {
+    return this.#beforeMesh({ cause: 'refused', from: -Infinity, until: Infinity });
+  }
+
+  /** A mesh has its own records of everything since its bootstrap. */
+  #beforeMesh(period: UnknownPeriod): UnknownPeriod {
+    return { ...period, until: Math.min(period.until, this.#formedAt, this.#clocks.monotonic()) };
+  }
+
+  #add(period: UnknownPeriod): void {
+    this.#periods = [...this.#periods, period].slice(-periodsMax);
+  }
+
+  get #offsetMs(): number {
+    return this.#clocks.wall() - this.#clocks.monotonic();
+  }
+}
+
+function shifted(period: UnknownPeriod, ms: number): UnknownPeriod {
+  return { ...period, from: period.from + ms, until: period.until + ms };
 }

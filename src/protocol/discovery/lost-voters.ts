@@ -1,0 +1,239 @@
+/**
+ * Works out for which due times the voters of an earlier mesh may have started runs without a
+ * survivor's knowledge (rule 15.8). Each peer watches its voters, and reports them while it has no
+ * quorum. The bootstrapping peer publishes the period of those that did not survive.
+ *
+ * All times are on the wall clock, like the due times with which they are compared.
+ */
+
+import type { MeshState } from '../model/configuration.ts';
+import type { PeerId } from '../model/ids.ts';
+import type { Platform } from './platform.ts';
+import {
+  type BootstrappedMesh,
+  type Loss,
+  type Report,
+  type Result,
+  showsExit,
+  type UnknownPeriod,
+} from './report.ts';
+
+/** This peer's state after its links have been reviewed. */
+export interface LinksView {
+  readonly wall: number;
+  readonly hasQuorum: boolean;
+  /** The linked peers, and how far each one's wall clock is ahead. */
+  readonly linked: ReadonlyMap<PeerId, number>;
+  /** The peers whose links have just timed out. */
+  readonly timedOut: ReadonlyMap<PeerId, unknown>;
+  /** The peers that refuse this peer's attempts to link. */
+  readonly refusing: readonly PeerId[];
+  /** The addresses whose containers Kubernetes has just reported as stopped. */
+  readonly stopped: readonly string[];
+  /** The voters that hung until they exited, and when each was first found hung (rule 13.8). */
+  readonly hung: ReadonlyMap<PeerId, number>;
+}
+
+type Voter =
+  | { readonly state: 'linked'; readonly since: number; readonly leadMs: number }
+  /** `unlinked`: it may be running. `inactive`: it has exited, or has no quorum. */
+  | {
+      readonly state: 'unlinked' | 'timed-out' | 'inactive';
+      readonly from: number;
+      readonly until: number;
+    };
+
+const always = { from: -Infinity, until: Infinity };
+
+export class LostVoters {
+  readonly #id: PeerId;
+  readonly #platform: Platform;
+  #mesh: MeshState | null = null;
+  #voters = new Map<PeerId, Voter>();
+  /** The addresses that were unresponsive while this peer had never been in a mesh. */
+  readonly #strangers = new Map<string, Loss & { readonly since: number }>();
+  #isRefused = false;
+  /** The latest losses that each other peer has reported. */
+  readonly #reported = new Map<PeerId, readonly Loss[]>();
+  /** The peers that have reported since this peer's last quorum. */
+  readonly #heard = new Set<PeerId>();
+  #hasHeardAnnouncement = false;
+  #reviewedAt = Infinity;
+  #resumedAt = -Infinity;
+
+  constructor(id: PeerId, platform: Platform) {
+    this.#id = id;
+    this.#platform = platform;
+  }
+
+  /** The losses to report. */
+  get losses(): readonly Loss[] {
+    const { configuration, target } = this.#mesh ?? {};
+    const groups = [configuration, target].flatMap((it) => (it ? this.#lossOf(it) : []));
+    const strangers = [...this.#strangers.values()].map(({ since: _, ...loss }) => loss);
+    const refusal = this.#isRefused ? [{ ...always, cause: 'refused', voters: [] } as const] : [];
+    // On a single host, the voters' runs outlast them in files (rule 15.20).
+    return this.#platform.carriesLocks ? refusal : [...groups, ...strangers, ...refusal];
+  }
+
+  /** @param mesh `null` after a resignation, which must not make this peer forget its voters */
+  review(mesh: MeshState | null, view: LinksView): void {
+    if (view.hasQuorum) this.#forgetSearch();
+    this.#mesh = mesh ?? this.#mesh;
+    if (this.#mesh === null) return;
+    const { configuration, target } = this.#mesh;
+    // This runs at least every second. A longer gap is a pause, in which messages may be lost.
+    if (view.wall - this.#reviewedAt > 1_000 + configuration.leaseMs / 4) {
+      this.#resumedAt = view.wall;
+    }
+    this.#reviewedAt = view.wall;
+    const others = [...configuration.voters, ...(target?.voters ?? [])].filter((id) => {
+      return id !== this.#id;
+    });
+    const { leaseMs } = configuration;
+    this.#voters = new Map(others.map((id) => [id, this.#reviewVoter(id, leaseMs, view)]));
+  }
+
+  /** Notes a listed peer that cannot link with this one, and may be running a different mesh. */
+  onIncompatible(): void {
+    this.#isRefused = true;
+  }
+
+  /** Records the result of a query that this peer sent without a quorum. */
+  onResult(address: string, result: Result, wall: number): void {
+    if (result.kind === 'answers') this.hear(result.report, wall);
+    if (this.#mesh === null) return this.#onStranger(address, result, wall);
+    for (const [id, voter] of this.#voters) {
+      if (voter.state === 'linked' || voter.state === 'inactive') continue;
+      if (this.#addressOf(id) !== address) continue;
+      // After a timeout, a refusal may come from a firewall (rule 13.8).
+      const isInconclusive = voter.state === 'timed-out' && result.kind === 'refuses';
+      if (showsExit(result, id) && !isInconclusive) this.#voters.set(id, endedBy(voter, wall));
+      // A link also closes if the voter has stopped hearing this peer, and carries on alone.
+      else if (result.kind === 'silent') this.#voters.set(id, { ...voter, ...always });
+    }
+  }
+
+  /** Records a report that this peer received without a quorum. */
+  hear({ hasQuorum, id, isFounding, lastQuorum, losses = [] }: Report, wall: number): void {
+    if (id === this.#id) return;
+    this.#heard.add(id);
+    this.#hasHeardAnnouncement ||= isFounding;
+    if (losses.length > 0) this.#reported.set(id, losses);
+    else this.#reported.delete(id);
+    const voter = this.#voters.get(id);
+    if (voter === undefined || voter.state === 'linked') return;
+    const until = hasQuorum ? Infinity : wall - (lastQuorum?.agoMs ?? 0);
+    this.#voters.set(id, { state: hasQuorum ? 'unlinked' : 'inactive', from: -Infinity, until });
+  }
+
+  /**
+   * Returns the period that this peer must publish when it bootstraps a mesh.
+   *
+   * @param survivors the peers whose records the new mesh copies (rule 14.7)
+   */
+  periodWithout(survivors: readonly PeerId[]): UnknownPeriod | null {
+    const present = [this.#id, ...survivors];
+    // A surviving voter has the records, or else reports the loss itself.
+    const losses = [...this.losses, ...[...this.#reported.values()].flat()].filter(({ voters }) => {
+      return !voters.some((id) => present.includes(id));
+    });
+    return covering(losses);
+  }
+
+  /** Starts watching a new mesh. @returns the period that this peer must apply in it */
+  enter({ state, unknownRuns }: BootstrappedMesh): UnknownPeriod | null {
+    if (state.origin === this.#mesh?.origin) return unknownRuns ?? null;
+    // The bootstrapping peer has counted this peer's losses, unless it missed this peer or is of
+    // the previous release. All peers should agree, or one would start what another has reported.
+    const tookPart = this.#hasHeardAnnouncement || state.configuration.voters.includes(this.#id);
+    const isCounted = tookPart && unknownRuns !== undefined;
+    const own = isCounted ? null : this.periodWithout([...this.#heard]);
+    this.#mesh = state;
+    this.#voters.clear();
+    this.#forgetSearch();
+    return covering([unknownRuns, own].flatMap((period) => period ?? []));
+  }
+
+  #reviewVoter(id: PeerId, leaseMs: number, view: LinksView): Voter {
+    const { hung, linked, refusing, stopped, timedOut, wall } = view;
+    let voter = this.#voters.get(id) ?? { state: 'unlinked', ...always };
+    const leadMs = linked.get(id);
+    if (leadMs !== undefined) {
+      return { state: 'linked', since: voter.state === 'linked' ? voter.since : wall, leadMs };
+    }
+    if (voter.state === 'linked') {
+      if (timedOut.has(id)) return { state: 'timed-out', ...always };
+      // A link that had worked for a lease can only have lost its last messages. A voter whose
+      // clock is ahead starts its runs early.
+      const isSteady = this.#getsWrites && wall - Math.max(voter.since, this.#resumedAt) > leaseMs;
+      const from = isSteady ? wall - leaseMs : -Infinity;
+      voter = { state: 'unlinked', from, until: wall + Math.max(0, voter.leadMs) };
+    }
+    const hungAt = hung.get(id);
+    if (hungAt !== undefined) return endedBy(voter, hungAt);
+    const isRefusing = voter.state === 'unlinked' && refusing.includes(id);
+    return isRefusing || stopped.includes(this.#addressOf(id)) ? endedBy(voter, wall) : voter;
+  }
+
+  /** An unresponsive address may hide a mesh that this peer has never reached. */
+  #onStranger(address: string, result: Result, wall: number): void {
+    const known = this.#strangers.get(address);
+    if (result.kind === 'silent') {
+      const loss = { cause: 'lost', from: -Infinity, until: wall, voters: [] } as const;
+      this.#strangers.set(address, { ...loss, since: known?.since ?? wall });
+    } else if (known && result.kind === 'answers' && result.report.startedAt <= known.since) {
+      // The same process was there all along.
+      if (result.report.lastQuorum === null) this.#strangers.delete(address);
+      else this.#strangers.set(address, { ...known, voters: [result.report.id] });
+    }
+  }
+
+  /** Returns the period in which a quorum of the group may have worked without this peer. */
+  #lossOf(group: Pick<MeshState['configuration'], 'quorum' | 'voters'>): Loss[] {
+    const voters = group.voters.filter((id) => id !== this.#id);
+    const periods = voters.map((id) => {
+      const voter = this.#voters.get(id);
+      return voter === undefined || voter.state === 'linked' ? always : voter;
+    });
+    const until = periods.map((it) => it.until).sort((one, other) => other - one)[group.quorum - 1];
+    if (until === undefined) return [];
+    return [{ cause: 'lost', from: Math.min(...periods.map((it) => it.from)), until, voters }];
+  }
+
+  /** Whether the voters send their writes to this peer. Three voters send none to a member. */
+  get #getsWrites(): boolean {
+    const voters = this.#mesh?.configuration.voters ?? [];
+    return voters.length === 1 || voters.includes(this.#id);
+  }
+
+  #addressOf(id: PeerId): string {
+    const { configuration, target } = this.#mesh ?? {};
+    const urlIn = (group = configuration) => group?.addresses[group.voters.indexOf(id)];
+    return (urlIn() ?? urlIn(target ?? undefined) ?? '').replace(/^\w+:\/\//, '');
+  }
+
+  #forgetSearch(): void {
+    this.#strangers.clear();
+    this.#isRefused = false;
+    this.#reported.clear();
+    this.#heard.clear();
+    this.#hasHeardAnnouncement = false;
+  }
+}
+
+function endedBy(voter: Exclude<Voter, { state: 'linked' }>, at: number): Voter {
+  // A finite `until` is already a bound, and may include the lead of the voter's clock.
+  const until = voter.until === Infinity ? at : voter.until;
+  return { state: 'inactive', from: voter.from, until };
+}
+
+/** Returns the shortest period that contains all of these. */
+function covering(periods: readonly UnknownPeriod[]): UnknownPeriod | null {
+  if (periods.length === 0) return null;
+  return {
+    cause: periods.some(({ cause }) => cause === 'refused') ? 'refused' : 'lost',
+    from: Math.min(...periods.map(({ from }) => from)),
+    until: Math.max(...periods.map(({ until }) => until)),
+  };
+}
