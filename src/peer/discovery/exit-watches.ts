@@ -14,13 +14,18 @@ import { urlAt } from './discovery-queries.ts';
 /** Minimum time between two dials to a voter. */
 const intervalMs = 1_000;
 
+/** A host that accepts the first dial this quickly was not cut off when the link timed out. */
+const acceptMs = 250;
+
 interface Watch {
   readonly url: string;
   connection: Connection | null;
   timer: Timer | null;
   /** Whether the last accepted connection ended with a reset. */
   wasReset: boolean;
-  /** When the voter last responded, or its host had not accepted the connection (wall clock). */
+  /** When the watch began, on the wall clock. */
+  readonly startedAt: number;
+  /** When the voter last responded, or its host was last unreachable. `-Infinity` if never. */
   activeAt: number;
 }
 
@@ -44,7 +49,7 @@ export class ExitWatches {
     return reset;
   }
 
-  /** The voters of `reset`, and since when each had ignored an accepted connection (rule 15.8). */
+  /** The voters of `reset`, and when each may last have run a job unseen (rule 15.8). */
   get hung(): ReadonlyMap<PeerId, number> {
     const { reset } = this;
     const watches = [...this.#watches].filter(([peer]) => reset.has(peer));
@@ -55,8 +60,9 @@ export class ExitWatches {
   follow(voters: ReadonlyMap<string, PeerId>): void {
     const now = this.#context.runtime.wall();
     for (const [peer, watch] of this.#watches) {
-      const { connection, timer, wasReset } = watch;
-      if (!wasReset && !connection?.wasAccepted) watch.activeAt = now;
+      const { connection, startedAt, timer, wasReset } = watch;
+      const isUnreached = !wasReset && !connection?.wasAccepted && now > startedAt + acceptMs;
+      if (isUnreached) watch.activeAt = now;
       if ([...voters.values()].includes(peer)) continue;
       this.#watches.delete(peer);
       timer?.cancel();
@@ -65,7 +71,14 @@ export class ExitWatches {
     for (const [address, peer] of voters) {
       if (this.#watches.has(peer)) continue;
       const url = urlAt(address, this.#context);
-      const watch = { url, connection: null, timer: null, wasReset: false, activeAt: now };
+      const watch = {
+        url,
+        connection: null,
+        timer: null,
+        wasReset: false,
+        startedAt: now,
+        activeAt: -Infinity,
+      };
       this.#watches.set(peer, watch);
       this.#dial(peer, watch);
     }

@@ -30,20 +30,20 @@ export interface LinksView {
   readonly refusing: readonly PeerId[];
   /** The addresses whose containers Kubernetes has just reported as stopped. */
   readonly stopped: readonly string[];
-  /** The voters that hung until they exited, and when each was first found hung (rule 13.8). */
+  /** The voters that hung until they exited, and when each was last active or unreachable. */
   readonly hung: ReadonlyMap<PeerId, number>;
 }
+
+type Span = Pick<UnknownPeriod, 'from' | 'until'>;
 
 type Voter =
   | { readonly state: 'linked'; readonly since: number; readonly leadMs: number }
   /** `unlinked`: it may be running. `inactive`: it has exited, or has no quorum. */
-  | {
-      readonly state: 'unlinked' | 'timed-out' | 'inactive';
-      readonly from: number;
-      readonly until: number;
-    };
+  | ({ readonly state: 'unlinked' | 'inactive' } & Span)
+  /** Even if the voter has only hung, this peer may have missed its writes until `missedUntil`. */
+  | ({ readonly state: 'timed-out'; readonly missedUntil: number } & Span);
 
-const always = { from: -Infinity, until: Infinity };
+const always: Span = { from: -Infinity, until: Infinity };
 
 export class LostVoters {
   readonly #id: PeerId;
@@ -163,15 +163,18 @@ export class LostVoters {
       return { state: 'linked', since: voter.state === 'linked' ? voter.since : wall, leadMs };
     }
     if (voter.state === 'linked') {
-      if (timedOut.has(id)) return { state: 'timed-out', ...always };
       // A link that had worked for a lease can only have lost its last messages. A voter whose
       // clock is ahead starts its runs early.
       const isSteady = this.#getsWrites && wall - Math.max(voter.since, this.#resumedAt) > leaseMs;
+      const missedUntil = isSteady ? -Infinity : wall;
+      if (timedOut.has(id)) return { state: 'timed-out', missedUntil, ...always };
       const from = isSteady ? wall - leaseMs : -Infinity;
       voter = { state: 'unlinked', from, until: wall + Math.max(0, voter.leadMs) };
     }
     const hungAt = hung.get(id);
-    if (hungAt !== undefined) return endedBy(voter, hungAt);
+    if (voter.state === 'timed-out' && hungAt !== undefined) {
+      return endedBy(voter, Math.max(hungAt, voter.missedUntil));
+    }
     const isRefusing = voter.state === 'unlinked' && refusing.includes(id);
     return isRefusing || stopped.includes(this.#addressOf(id)) ? endedBy(voter, wall) : voter;
   }
@@ -197,7 +200,7 @@ export class LostVoters {
       return voter === undefined || voter.state === 'linked' ? always : voter;
     });
     const until = periods.map((it) => it.until).sort((one, other) => other - one)[group.quorum - 1];
-    if (until === undefined) return [];
+    if (until === undefined || until === -Infinity) return [];
     return [{ cause: 'lost', from: Math.min(...periods.map((it) => it.from)), until, voters }];
   }
 
