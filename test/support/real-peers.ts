@@ -17,7 +17,7 @@ export const shortLease = 1_000;
 /** Creates a peer that logs nothing by default, and closes when the test finishes. */
 export async function createTestPeer(options: PeerOptions): Promise<Peer> {
   const peer = await createPeer({ logger: false, ...options });
-  onTestFinished(() => peer.close());
+  onTestFinished(() => peer.close({ drain: 0 }));
   return peer;
 }
 

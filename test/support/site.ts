@@ -49,7 +49,7 @@ export class Site {
 
   async close(): Promise<void> {
     this.stopServers();
-    await Promise.all(this.#peers.splice(0).map((peer) => peer.close()));
+    await Promise.all(this.#peers.splice(0).map((peer) => peer.close({ drain: 0 })));
     this.#options = {};
   }
 }

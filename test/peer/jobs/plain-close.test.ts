@@ -2,43 +2,26 @@
 
 import { describe, expect, test } from 'vitest';
 import { PeerClosedError } from '../../../src/peer/api/errors.ts';
-import type { Lock } from '../../../src/peer/api/lock.ts';
-import type { Peer } from '../../../src/peer/api/peer.ts';
 import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
-import { isSettled, meshOfThree, type World } from '../../support/world.ts';
+import { isSettled, meshOfThree } from '../../support/world.ts';
 import { Service, votersOf } from '../discovery/mesh-world.ts';
 import { due } from './job-world.ts';
-import { fail, hour, scheduleOn } from './schedule-on.ts';
-
-type Work = (run: Pick<Lock, 'signal'>) => unknown;
+import { callSingleton, plainCloseCases, type Starter, startRun } from './plain-close-cases.ts';
+import { hour } from './schedule-on.ts';
 
 /** The ways to start a run that no instance would retry. */
 const starters = {
   'a scheduled run': (peer, work) => peer.schedule('job', 1_000, work),
   'a run with catchUp': (peer, work) => peer.schedule('job', hour, work, { catchUp: hour }),
   'a manual run': (peer, work) => void peer.schedule('job', hour, work, { retries: 2 }).run(),
-  'a singleton': (peer, work) => void peer.singleton('job', work, { per: 'fire' })(due),
+  'a singleton': callSingleton,
   'an untimed singleton': (peer, work) => void peer.singleton('job', work, { per: 'fire' })(),
   'a singleton without overlap': (peer, work) => {
     void peer.singleton('job', work, { per: 'fire', overlap: false })(due);
   },
-} satisfies Record<string, (peer: Peer, work: Work) => unknown>;
+} satisfies Record<string, Starter>;
 
-/** Starts a run that lasts until `finish` is called or its signal aborts. */
-async function startRun(world: World, peer: Peer, start = starters['a singleton']) {
-  const { open: finish, opened } = gate();
-  const signals: AbortSignal[] = [];
-  start(peer, ({ signal }) => {
-    signals.push(signal);
-    return Promise.race([opened, untilAborted(signal)]);
-  });
-  await world.advance(1_500);
-  return { finish, signal: signals[0] ?? expect.unreachable() };
-}
-
-function holdUntilAborted(peer: Peer, name: string): Promise<unknown> {
-  return errorOf(peer.withLock(name, ({ signal }) => untilAborted(signal)));
-}
+test.each(Object.entries(plainCloseCases))('%s', (_, run) => run());
 
 describe.each(Object.entries(starters))('%s', (_, start) => {
   test('finishes without a warning, and the peer then closes at once', async () => {
@@ -105,20 +88,6 @@ test('an explicit drain is the limit, whatever a second close() asks for', async
   await world.run(closed, 200);
 });
 
-test('the last attempt of a job with retries is aborted at once, and is retried', async () => {
-  const { world, a, b } = await meshOfThree();
-  const options = { catchUp: hour, retries: 1 };
-  const first = scheduleOn({ world, peer: a }, hour, {
-    ...options,
-    work: ({ attempt, signal }) => (attempt === 1 ? fail() : untilAborted(signal)),
-  });
-  await world.advance(3_000);
-  const second = scheduleOn({ world, peer: b }, hour, options);
-  await world.run(a.close(), 50);
-  await world.advance(10_000);
-  expect([first.starts.length, second.starts.length]).toEqual([2, 1]);
-});
-
 test('a singleton call that has not started its work does not delay the close', async () => {
   const { world, a } = await meshOfThree();
   world.network.silence('a', 'b');
@@ -146,16 +115,6 @@ test('a run that stops at peer.closing succeeds', async () => {
   expect(await result).toBe('stopped early');
 });
 
-test('a run that awaits close() is not waited for, but other runs are', async () => {
-  const { world, a } = await meshOfThree();
-  const { finish, signal } = await startRun(world, a);
-  const call = errorOf(a.singleton('closer', () => a.close(), { per: 'fire' })(due));
-  await world.advance(3_000);
-  expect([a.closing.aborted, signal.aborted]).toEqual([true, false]);
-  finish();
-  expect(await world.run(call, 50)).toBeInstanceOf(PeerClosedError);
-});
-
 test('a run that awaits a second close() ends the wait for itself', async () => {
   const { world, a } = await meshOfThree();
   const work = () => untilAborted(a.closing).then(() => a.close());
@@ -166,47 +125,6 @@ test('a run that awaits a second close() ends the wait for itself', async () => 
 });
 
 describe('during the wait', () => {
-  test('a run keeps its locks and its waiting calls, and can make new calls', async () => {
-    const { world, a, b } = await meshOfThree();
-    const theirs = await world.run(b.acquire('busy'));
-    const pool = a.semaphore('pool', 2);
-    const work = () =>
-      pool.request(() =>
-        a.withLock('own', async () => {
-          await a.withLock('busy', () => {});
-          const inner = a.singleton('inner', () => a.runOnce('once', () => 7), { per: 'fire' });
-          return await a.withLock('later', () => inner(due));
-        }),
-      );
-    const result = a.singleton('job', work, { per: 'fire' })(due);
-    await world.advance(100);
-    const closed = a.close();
-    await world.advance(1_000);
-    await theirs.release();
-    await world.run(closed, 200);
-    expect(await result).toBe(7);
-  });
-
-  test('other callbacks lose their locks at once, and other calls reject', async () => {
-    const { world, a, b } = await meshOfThree();
-    const { signal } = await startRun(world, a);
-    await world.run(b.acquire('busy'));
-    await world.run(b.semaphore('pool', 1).acquire());
-    const calls = [
-      holdUntilAborted(a, 'x'),
-      errorOf(a.runOnce('once', (lock) => untilAborted(lock.signal))),
-      errorOf(a.acquire('busy')),
-      errorOf(a.semaphore('pool', 1).acquire()),
-    ];
-    await world.advance(100);
-    void a.close();
-    calls.push(errorOf(a.acquire('free')));
-    const errors = await world.run(Promise.all(calls), 50);
-    expect(errors).toEqual(calls.map(() => expect.any(PeerClosedError)));
-    expect((await world.run(b.acquire('x'), 50)).held).toBe(true);
-    expect(signal.aborted).toBe(false);
-  });
-
   test('a job with retries moves to a different instance', async () => {
     const { world, a, b } = await meshOfThree();
     const options = { catchUp: hour, retries: 1 };
@@ -219,23 +137,6 @@ describe('during the wait', () => {
     expect([attempts, signal.aborted]).toEqual([[2], false]);
   });
 
-  test('the locks that a run may rely on stay valid', async () => {
-    const { world, a } = await meshOfThree();
-    const acquired = await world.run(a.acquire('x'));
-    const { open, opened } = gate();
-    const seen: boolean[] = [];
-    void a.withLock('y', (enclosing) => {
-      const work = () => opened.then(() => seen.push(acquired.held, enclosing.held));
-      return a.singleton('job', work, { per: 'fire' })(due);
-    });
-    await world.advance(100);
-    const closed = a.close();
-    await world.advance(3_000);
-    open();
-    await world.run(closed, 50);
-    expect([seen, acquired.signal.aborted]).toEqual([[true, true], true]);
-  });
-
   test('a run takes over a runOnce call whose first caller was aborted', async () => {
     const { world, a } = await meshOfThree();
     void errorOf(a.runOnce('once', ({ signal }) => untilAborted(signal)));
@@ -243,32 +144,6 @@ describe('during the wait', () => {
     await world.advance(100);
     await world.run(a.close(), 200);
     expect(await result).toBe(7);
-  });
-
-  test('no queued singleton call starts', async () => {
-    const { world, a } = await meshOfThree();
-    await startRun(world, a);
-    const starts: number[] = [];
-    const job = a.singleton('other', () => starts.push(world.now), { per: 'fire' });
-    const calls = [errorOf(job(due)), errorOf(job(due + 1_000))];
-    void a.close();
-    await world.run(Promise.all(calls), 100);
-    expect(starts).toEqual([]);
-  });
-
-  test('a node-cron task keeps its locks until it completes', async () => {
-    const { world, a } = await meshOfThree();
-    const coordinator = a.runCoordinator();
-    const key = `task:${new Date(due).toISOString()}`;
-    expect(await world.run(Promise.resolve(coordinator.shouldRun(key, 30_000)))).toBe(true);
-    const { open, opened } = gate();
-    const task = a.withLock('x', () => opened.then(() => 'done'));
-    const closed = a.close();
-    await world.advance(5_000);
-    open();
-    expect([await world.run(task), await isSettled(world, closed)]).toEqual(['done', false]);
-    coordinator.onComplete(key);
-    await world.run(closed, 50);
   });
 
   test('the only voter hands off its vote', async () => {
