@@ -39,7 +39,7 @@ test.each([
     a.schedule('job', 60_000, ({ signal }) => wait(signal));
     await world.advance(61_000);
     world.network.silence('a', 'b', 'c');
-    await world.run(a.close(), 3_000);
+    await world.run(a.close({ drain: 0 }), 3_000);
     expect(warnings.map(({ type }) => type).filter((type) => type !== 'job-failed')).toEqual(types);
   },
 );

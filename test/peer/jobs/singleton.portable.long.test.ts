@@ -76,7 +76,7 @@ describe('a singleton', () => {
     const both = [job(), job()].map((ran) => errorOf(ran));
     await world.settle();
     expect(runs).toBe(2);
-    void a.close();
+    void a.close({ drain: 0 });
     expect(await Promise.all(both)).toMatchObject([
       { code: 'ERR_PEER_CLOSED' },
       { code: 'ERR_PEER_CLOSED' },

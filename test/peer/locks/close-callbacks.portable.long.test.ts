@@ -62,7 +62,7 @@ describe.each(kinds)('the lock of %s', (_, name, start) => {
 
   test('expires if the work takes more than a second, even if the peer restarts', async () => {
     const { world, a, next } = await busy(name, start);
-    await world.run(a[Symbol.asyncDispose](), 1_000);
+    await world.run(a.close({ drain: 0 }), 1_000);
     expect(a.status()).toMatchObject({ held: 0, state: 'closed' });
     await a.close();
     await openPeer(world, voterOptions('a', ['a', 'b', 'c']));

@@ -49,7 +49,7 @@ describe.each(Object.keys(calls))('the work of %s', (kind) => {
     };
     Promise.resolve(calls[kind](peer, work)).catch(() => {});
     await world.advance(10);
-    await world.run(peer.close(), 10);
+    await world.run(peer.close({ drain: 0 }), 10);
     const line = [
       expect.anything(),
       expect.stringContaining('failed after its signal was aborted'),
