@@ -50,18 +50,14 @@ export class TurnPacer {
     return this.admits(batch) ? start() : this.defer(batch, start);
   }
 
-  /**
-   * Returns whether a caller may continue now. If not, it must use `defer`.
-   *
-   * @param overrunMs lets the caller skip its batch's queue, and extend the turn by this long
-   */
-  admits(batch: number, overrunMs = 0): boolean {
+  /** Returns whether a caller may continue now. If not, it must use `defer`. */
+  admits(batch: number): boolean {
     const runtime = this.#runtime;
     if (runtime.hasFakeTimers === undefined) return true;
-    if (overrunMs === 0 && this.#queues.size > 0 && this.#queues.has(batch)) return false;
+    if (this.#queues.size > 0 && this.#queues.has(batch)) return false;
     const now = runtime.monotonic();
     if (this.#deadline !== null) {
-      if (now < this.#deadline + overrunMs) return true;
+      if (now < this.#deadline) return true;
       // A test that advances fake timers expects its callbacks to have started.
       if (!runtime.hasFakeTimers()) return false;
     }

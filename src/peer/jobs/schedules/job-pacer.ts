@@ -32,11 +32,15 @@ const diskTasks = { min: 8, max: 32 };
 /** Maximum total time that one burst of claims waits for the disk (rule 15.26). */
 const diskWaitMsMax = 250;
 
+/** No claims are admitted while this many jobs hold their locks and wait at the `StartGate`. */
+const atGateMax = 64;
+
 export class JobPacer {
   readonly #runtime: Runtime;
   readonly #queues = stages.map(() => new Table<number, () => void>());
   #lastId = 0;
   #isScheduled = false;
+  #atGate = 0;
   #diskTasks = 0;
   #isDiskBusy = false;
   #diskWaitLeftMs = diskWaitMsMax;
@@ -68,9 +72,20 @@ export class JobPacer {
     }
   }
 
+  /** Counts a wait at the gate, so that the remaining jobs stay free for other instances. */
+  async atGate<T>(waiting: Promise<T>): Promise<T> {
+    this.#atGate += 1;
+    try {
+      return await waiting;
+    } finally {
+      if (this.#atGate-- === atGateMax) this.#scheduleTurn();
+    }
+  }
+
   /** The queues from which stages are admitted. */
   get #openQueues(): readonly Table<number, () => void>[] {
-    const holdsClaims = this.#isDiskBusy && this.#diskWaitLeftMs > 0;
+    const waitsForDisk = this.#isDiskBusy && this.#diskWaitLeftMs > 0;
+    const holdsClaims = waitsForDisk || this.#atGate >= atGateMax;
     return holdsClaims ? this.#queues.slice(0, stages.indexOf('claim')) : this.#queues;
   }
 
@@ -103,6 +118,7 @@ export class JobPacer {
       this.#diskWaitLeftMs = diskWaitMsMax;
       return;
     }
+    if (!this.#isDiskBusy || this.#diskWaitLeftMs <= 0) return;
     const timer = this.#runtime.setTimer(Math.ceil(this.#diskWaitLeftMs), () =>
       this.#scheduleTurn(),
     );

@@ -1,0 +1,148 @@
+/**
+ * What becomes of jobs that are due together (rule 15.37). The cases do not use Vitest, so that the
+ * mutation runner can run them too.
+ */
+
+import { deepStrictEqual, ok } from 'node:assert';
+import type { Lock } from '../../../src/peer/api/lock.ts';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import { StartGate } from '../../../src/peer/jobs/records/start-gate.ts';
+import { failureIn } from '../../search/mutation/search.ts';
+import { meshOfThree, World } from '../../support/world.ts';
+
+type Work = (job: number, lock: Pick<Lock, 'throwIfLost'>) => unknown;
+type Options = { readonly maxHold?: number };
+type StartBatch = (peer: Peer, count: number, work: Work, options?: Options) => void;
+
+const hour = 3_600_000;
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, job) => job);
+const sorted = (jobs: readonly number[]): number[] => jobs.toSorted((one, other) => one - other);
+
+const schedules: StartBatch = (peer, count, work, options) => {
+  for (const job of upTo(count))
+    peer.schedule(`job ${job}`, hour, (run) => work(job, run), { catchUp: hour, ...options });
+};
+
+const calls: StartBatch = (peer, count, work, options) => {
+  for (const job of upTo(count)) {
+    const call = peer.singleton('job', (lock) => work(job, lock), {
+      per: 'fire',
+      remember: hour,
+      ...options,
+    });
+    call(`id ${job}`).catch(() => {});
+  }
+};
+
+/** Runs all pending work. Unlike `settle`, it fires the timers that become due during a stall. */
+async function runWithTimers(world: World): Promise<void> {
+  await new Promise(setImmediate);
+  do {
+    for (const timer of world.timers) {
+      if (timer.at <= world.now && world.timers.delete(timer)) timer.callback();
+    }
+  } while ((await world.step()) || (await world.step()));
+}
+
+/** Imitates a crash in job number `crashAt`. Returns how many jobs then start nowhere. */
+async function lostInCrash(start: StartBatch, workMs: number, crashAt: number): Promise<number> {
+  const count = crashAt + (workMs > 0 ? 20 : 100);
+  const { world, a, b } = await meshOfThree({}, { isPaced: true, isPlain: true });
+  const started: number[] = [];
+  start(a, count, (job) => {
+    if (started.length === crashAt) return;
+    if (started.push(job) === crashAt) world.network.cut('a', 'b', 'c');
+    world.stall(workMs);
+  });
+  await world.advance(100);
+  start(b, count, (job) => started.push(job));
+  await world.advance(15_000);
+  deepStrictEqual(started.length, new Set(started).size);
+  return count - started.length;
+}
+
+/** Runs jobs that block for `workMs`, and checks that each starts once and keeps its lock. */
+async function keepsMaxHold(start: StartBatch, workMs: (order: number) => number): Promise<void> {
+  const { world, a } = await meshOfThree({}, { isPaced: true });
+  const lost: unknown[] = [];
+  a.on('lost', (_, error) => lost.push(error.message));
+  const started: number[] = [];
+  const work: Work = (job, { throwIfLost }) => {
+    world.stall(workMs(started.push(job)));
+    throwIfLost();
+  };
+  start(a, 30, work, { maxHold: 500 });
+  await runWithTimers(world);
+  deepStrictEqual({ started: sorted(started), lost }, { started: upTo(30), lost: [] });
+}
+
+function casesOf(kind: string, start: StartBatch): Record<string, () => Promise<void>> {
+  return {
+    async [`a crash loses none of the slow ${kind} that have not started`]() {
+      deepStrictEqual(await lostInCrash(start, 30, 3), 0);
+    },
+    async [`a crash loses less than one group of quick ${kind}`]() {
+      const lost = await lostInCrash(start, 0, 86);
+      ok(lost < 64, `${lost} runs were lost`);
+    },
+    [`slow ${kind} keep their maxHold in a batch`]: () => keepsMaxHold(start, () => 100),
+    async [`hung ${kind} hold up no others`]() {
+      const { world, a } = await meshOfThree();
+      const started: number[] = [];
+      start(a, 100, (job) => new Promise(() => started.push(job)));
+      await world.settle();
+      deepStrictEqual(sorted(started), upTo(100));
+    },
+  };
+}
+
+export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
+  ...casesOf('schedules', schedules),
+  ...casesOf('singleton calls', calls),
+
+  'slow schedules keep their maxHold in a group that was sized for quick ones': () =>
+    keepsMaxHold(schedules, (order) => (order > 5 ? 100 : 0)),
+
+  async 'a singleton call does not wait for all of an earlier batch'() {
+    const { world, a } = await meshOfThree({}, { isPaced: true });
+    const started: unknown[] = [];
+    const urgent = a.singleton('urgent', () => started.push('urgent'), { per: 'fire' });
+    calls(a, 30, (job) => {
+      if (started.push(job) === 2) void urgent('now');
+      world.stall(30);
+    });
+    await world.advance(2_000);
+    ok(started.slice(0, 10).includes('urgent'), `${started}`);
+  },
+
+  async 'a run that cannot be recorded holds up the next one only briefly'() {
+    const world = new World();
+    const gate = new StartGate(world.runtime('a'));
+    gate.enter(0);
+    const { admitted } = gate.enter(0);
+    ok(admitted !== null);
+    await world.run(admitted, 40);
+  },
+
+  async 'a job that blocks after its first await counts as slow'() {
+    const world = new World();
+    const gate = new StartGate(world.runtime('a'));
+    let recorded = 0;
+    let recordedMax = 0;
+    const run = async (): Promise<void> => {
+      const ticket = gate.enter(0);
+      await ticket.admitted;
+      recordedMax = Math.max(recordedMax, ++recorded);
+      await null;
+      recorded -= 1;
+      ticket.start();
+      await null;
+      world.stall(30);
+    };
+    await world.run(Promise.all(upTo(10).map(run)));
+    deepStrictEqual(recordedMax, 1);
+  },
+};
+
+export const failureOf: ReturnType<typeof failureIn> = failureIn(batchCases);
