@@ -58,11 +58,9 @@ export class ExitWatches {
 
   /** Watches exactly these voters. @param voters their ids, by address */
   follow(voters: ReadonlyMap<string, PeerId>): void {
-    const now = this.#context.runtime.wall();
     for (const [peer, watch] of this.#watches) {
-      const { connection, startedAt, timer, wasReset } = watch;
-      const isUnreached = !wasReset && !connection?.wasAccepted && now > startedAt + acceptMs;
-      if (isUnreached) watch.activeAt = now;
+      const { connection, timer, wasReset } = watch;
+      if (!wasReset && !connection?.wasAccepted) this.#markActive(watch);
       if ([...voters.values()].includes(peer)) continue;
       this.#watches.delete(peer);
       timer?.cancel();
@@ -76,7 +74,7 @@ export class ExitWatches {
         connection: null,
         timer: null,
         wasReset: false,
-        startedAt: now,
+        startedAt: this.#context.runtime.wall(),
         activeAt: -Infinity,
       };
       this.#watches.set(peer, watch);
@@ -86,6 +84,11 @@ export class ExitWatches {
 
   close(): void {
     this.follow(new Map());
+  }
+
+  #markActive(watch: Watch): void {
+    const now = this.#context.runtime.wall();
+    if (now > watch.startedAt + acceptMs) watch.activeAt = now;
   }
 
   /** Dials until the address refuses. A slow voter may respond now, and hang again later. */
@@ -98,11 +101,14 @@ export class ExitWatches {
     connection.attach({
       // An exit sends a reset only if data is unread, and the voter may hang after the upgrade.
       onOpen: () => {
-        watch.activeAt = runtime.wall();
+        this.#markActive(watch);
         const { greeting } = createHandshake(connection, { runtime, secrets: options.secrets });
         connection.send(greeting);
       },
-      onMessage: () => connection.destroy('The probe has ended'),
+      onMessage: () => {
+        watch.activeAt = runtime.wall();
+        connection.destroy('The probe has ended');
+      },
       onClose: (_reason, _misused, cause) => {
         if (this.#watches.get(peer) !== watch) return;
         watch.connection = null;

@@ -45,6 +45,9 @@ type Voter =
 
 const always: Span = { from: -Infinity, until: Infinity };
 
+/** How long the address of a killed instance may stay listed, and be unresponsive. */
+const unlistingMsMax = 60_000;
+
 export class LostVoters {
   readonly #id: PeerId;
   readonly #platform: Platform;
@@ -109,8 +112,10 @@ export class LostVoters {
       // After a timeout, a refusal may come from a firewall (rule 13.8).
       const isInconclusive = voter.state === 'timed-out' && result.kind === 'refuses';
       if (showsExit(result, id) && !isInconclusive) this.#voters.set(id, endedBy(voter, wall));
-      // A link also closes if the voter has stopped hearing this peer, and carries on alone.
-      else if (result.kind === 'silent') this.#voters.set(id, { ...voter, ...always });
+      // A link can also be reset just before a partition, behind which the voter carries on.
+      else if (result.kind === 'silent' && wall > voter.until + unlistingMsMax) {
+        this.#voters.set(id, { ...voter, ...always });
+      }
     }
   }
 

@@ -103,6 +103,25 @@ const jobs: Cases = {
   'a run is not repeated after a deploy that skips a release': skipsRun('b', {}, release(2)),
   'a run is not repeated by a peer that only follows a refused peer': skipsRun('bc', newSecret),
 
+  'a run is not repeated by a peer that never meets the refusing mesh': async () => {
+    const job = new Job();
+    const service = new Service();
+    const [old] = await service.form('a');
+    job.scheduleOn(old);
+    await service.start('b', newSecret);
+    service.lists.set('c', []);
+    job.scheduleOn(await service.start('c', newSecret));
+    service.listed.delete('c');
+    await advanceTo(service.world, minute + 1_000);
+    service.crash('a');
+    service.listed.delete('a');
+    await advanceTo(service.world, minute + 30_000);
+    service.lists.delete('c');
+    await advanceTo(service.world, 2 * minute + 1_000);
+    deepStrictEqual(job.runs, ['1', '2']);
+    match(job.skips[0]?.message ?? '', /refused this one/);
+  },
+
   'a job with retries starts after a deploy that changes the secret': async () => {
     const job = new Job();
     await deploy(job, async (service) => {
