@@ -189,7 +189,7 @@ const unstarted: Cases = {
     },
   ),
 
-  'an exit withdraws a saved occurrence, even ahead of its line': story('folder', 1, async (it) => {
+  'an exit withdraws a saved occurrence even ahead of its line': story('folder', 1, async (it) => {
     it.onAppend = async (append) => {
       it.exit();
       await append();
