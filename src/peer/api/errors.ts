@@ -168,7 +168,8 @@ export interface NoQuorumDetails {
  * The following calls can fail with this error whether you use `discover` or fixed voters:
  *
  * - `tryAcquire` rejects after `prepareTimeout`.
- * - A call that triggers a singleton job rejects within about one lease period.
+ * - A call that triggers a singleton job rejects after about one lease period. With `discover`, it
+ *   usually waits long enough for a new mesh to form.
  * - A call with the `steal` option may reject if the peer cannot reach a quorum, or if network
  *   round trips take longer than 40% of the lease period.
  */

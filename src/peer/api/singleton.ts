@@ -18,7 +18,8 @@ export interface SingletonOptions {
   /**
    * How long the mesh remembers a run, in milliseconds. Duplicate calls are skipped while the run
    * is remembered. If you pass a scheduled time that is in the past, the run is remembered for at
-   * least a day, regardless of this option.
+   * least a day, regardless of this option. In single-host mode, a run with a scheduled time or a
+   * string ID is also remembered across restarts, for up to 35 days.
    *
    * If you identify occurrences by strings, set `remember` higher than the longest delay that you
    * expect between a call and its duplicate. If you trigger the job with `setInterval`, set
@@ -186,11 +187,17 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
 /**
  * Runs the work for one occurrence, unless another instance is running it or has already run it.
  *
+ * Without a quorum, the call waits for one lease period. With `discover`, it waits long enough for
+ * a new mesh to form: `discoveryDelay` plus three lease periods, or about a minute with DNS. That
+ * longer wait ends after `remember` for a string ID, and at the job's next call for a call without
+ * a scheduled time. If the lost voters may have run the occurrence, the new mesh skips it with a
+ * `job-skipped` warning.
+ *
  * @param fire the time at which the work was due. Omit it if your scheduler does not provide one
  * @returns the result of the work, or `undefined` if this instance does not run the occurrence
  * @throws any error thrown by the work
  * @throws {LockLostError} immediately if the lock is lost while the work is running
- * @throws {NoQuorumError} if there is no quorum for longer than one lease period
+ * @throws {NoQuorumError} if there is still no quorum after that wait
  * @throws {OverloadedError} if the voters have no room for the job's history, or if the mesh cannot
  * tell whether this occurrence has run because a backfill used up the available space
  * @throws {PeerClosedError} if the peer is closed

@@ -287,6 +287,20 @@ const waiting: Cases = {
     },
   ),
 
+  'a waiting call does not repeat the run of a lost voter': story('dns', 2, async (it) => {
+    const { member, sim, voter } = it;
+    await withPeer(member, async (peer) => peer.on('warning', (each) => it.warnings.push(each)));
+    sim.partition([[voter.id], [member.id]]);
+    await sim.sleep(20_000);
+    const now = Math.ceil(Date.now() / 1_000) * 1_000;
+    const waitingCall = it.call(now, member);
+    equal(await it.call(now, voter), 'ran');
+    await voter.stop();
+    sim.heal();
+    equal(await waitingCall, 'skipped');
+    ok(it.warnings.some(({ type }) => type === 'job-skipped'));
+  }),
+
   'a singleton call fails if no bootstrap follows': story('dns', 2, async (it) => {
     const { member, sim, voter } = it;
     sim.partition([[voter.id], [member.id]]);
