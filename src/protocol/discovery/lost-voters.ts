@@ -26,24 +26,38 @@ export interface LinksView {
   readonly linked: ReadonlyMap<PeerId, number>;
   /** The peers whose links have just timed out. */
   readonly timedOut: ReadonlyMap<PeerId, unknown>;
-  /** The peers that refuse this peer's attempts to link. */
-  readonly refusing: readonly PeerId[];
+  /** Whether each unlinked voter refuses this peer's dials, and the age of its last message. */
+  readonly unlinked: ReadonlyMap<
+    PeerId,
+    { readonly isRefusing: boolean; readonly quietMs: number }
+  >;
   /** The addresses whose containers Kubernetes has just reported as stopped. */
   readonly stopped: readonly string[];
   /** The voters that hung until they exited, and when each was last active or unreachable. */
   readonly hung: ReadonlyMap<PeerId, number>;
 }
 
-type Span = Pick<UnknownPeriod, 'from' | 'until'>;
+type Voter = LinkedVoter | UnlinkedVoter;
 
-type Voter =
-  | { readonly state: 'linked'; readonly since: number; readonly leadMs: number }
+interface LinkedVoter {
+  readonly state: 'linked';
+  readonly since: number;
+  readonly leadMs: number;
+}
+
+type UnlinkedVoter =
   /** `unlinked`: it may be running. `inactive`: it has exited, or has no quorum. */
-  | ({ readonly state: 'unlinked' | 'inactive' } & Span)
+  | ({ readonly state: 'unlinked' | 'inactive' } & UnknownPeriod)
   /** Even if the voter has only hung, this peer may have missed its writes until `missedUntil`. */
-  | ({ readonly state: 'timed-out'; readonly missedUntil: number } & Span);
+  | ({ readonly state: 'timed-out'; readonly missedUntil: number } & UnknownPeriod);
 
-const always: Span = { from: -Infinity, until: Infinity };
+const always: UnknownPeriod = { cause: 'lost', from: -Infinity, until: Infinity };
+
+/** The causes, in the order in which they describe a combined period. */
+const causes = ['refused', 'lost', 'crashed'] as const;
+
+/** Time that a voter may take from a due time until it sends the record of the run. */
+const recordingMs = 250;
 
 /** How long the address of a killed instance may stay listed, and be unresponsive. */
 const unlistingMsMax = 60_000;
@@ -93,8 +107,7 @@ export class LostVoters {
     const others = [...configuration.voters, ...(target?.voters ?? [])].filter((id) => {
       return id !== this.#id;
     });
-    const { leaseMs } = configuration;
-    this.#voters = new Map(others.map((id) => [id, this.#reviewVoter(id, leaseMs, view)]));
+    this.#voters = new Map(others.map((id) => [id, this.#reviewVoter(id, view)]));
   }
 
   /** Notes a listed peer that cannot link with this one, and may be running a different mesh. */
@@ -129,7 +142,7 @@ export class LostVoters {
     const voter = this.#voters.get(id);
     if (voter === undefined || voter.state === 'linked') return;
     const until = hasQuorum ? Infinity : wall - (lastQuorum?.agoMs ?? 0);
-    this.#voters.set(id, { state: hasQuorum ? 'unlinked' : 'inactive', from: -Infinity, until });
+    this.#voters.set(id, { state: hasQuorum ? 'unlinked' : 'inactive', ...always, until });
   }
 
   /**
@@ -160,35 +173,46 @@ export class LostVoters {
     return covering([unknownRuns, own].flatMap((period) => period ?? []));
   }
 
-  #reviewVoter(id: PeerId, leaseMs: number, view: LinksView): Voter {
-    const { hung, linked, refusing, stopped, timedOut, wall } = view;
+  #reviewVoter(id: PeerId, view: LinksView): Voter {
+    const { hung, linked, stopped, unlinked, wall } = view;
     let voter = this.#voters.get(id) ?? { state: 'unlinked', ...always };
     const leadMs = linked.get(id);
     if (leadMs !== undefined) {
       return { state: 'linked', since: voter.state === 'linked' ? voter.since : wall, leadMs };
     }
-    if (voter.state === 'linked') {
-      // A link that had worked for a lease can only have lost its last messages. A voter whose
-      // clock is ahead starts its runs early.
-      const isSteady = this.#getsWrites && wall - Math.max(voter.since, this.#resumedAt) > leaseMs;
-      const missedUntil = isSteady ? -Infinity : wall;
-      if (timedOut.has(id)) return { state: 'timed-out', missedUntil, ...always };
-      const from = isSteady ? wall - leaseMs : -Infinity;
-      voter = { state: 'unlinked', from, until: wall + Math.max(0, voter.leadMs) };
-    }
+    if (voter.state === 'linked') voter = this.#afterLink(id, voter, view);
     const hungAt = hung.get(id);
     if (voter.state === 'timed-out' && hungAt !== undefined) {
       return endedBy(voter, Math.max(hungAt, voter.missedUntil));
     }
-    const isRefusing = voter.state === 'unlinked' && refusing.includes(id);
+    const isRefusing = voter.state === 'unlinked' && unlinked.get(id)?.isRefusing;
     return isRefusing || stopped.includes(this.#addressOf(id)) ? endedBy(voter, wall) : voter;
+  }
+
+  #afterLink(id: PeerId, { leadMs, since }: LinkedVoter, view: LinksView): UnlinkedVoter {
+    const leaseMs = this.#mesh?.configuration.leaseMs ?? 0;
+    const { timedOut, unlinked, wall } = view;
+    const wasListening = this.#getsWrites && wall - this.#resumedAt > leaseMs;
+    // A new link may still have been copying the older records.
+    const hasRecords = wasListening && wall - since > leaseMs;
+    if (timedOut.has(id)) {
+      return { state: 'timed-out', missedUntil: hasRecords ? -Infinity : wall, ...always };
+    }
+    // Only the link's last messages can be missing. The voter starts its runs by its own clock.
+    const heardAt = wall - (unlinked.get(id)?.quietMs ?? leaseMs);
+    return {
+      state: 'unlinked',
+      cause: wasListening ? 'crashed' : 'lost',
+      from: hasRecords ? heardAt - recordingMs + Math.min(0, leadMs) : -Infinity,
+      until: wall + Math.max(0, leadMs),
+    };
   }
 
   /** An unresponsive address may hide a mesh that this peer has never reached. */
   #onStranger(address: string, result: Result, wall: number): void {
     const known = this.#strangers.get(address);
     if (result.kind === 'silent') {
-      const loss = { cause: 'lost', from: -Infinity, until: wall, voters: [] } as const;
+      const loss = { ...always, until: wall, voters: [] };
       this.#strangers.set(address, { ...loss, since: known?.since ?? wall });
     } else if (known && result.kind === 'answers' && result.report.startedAt <= known.since) {
       // The same process was there all along.
@@ -205,8 +229,9 @@ export class LostVoters {
       return voter === undefined || voter.state === 'linked' ? always : voter;
     });
     const until = periods.map((it) => it.until).sort((one, other) => other - one)[group.quorum - 1];
-    if (until === undefined || until === -Infinity) return [];
-    return [{ cause: 'lost', from: Math.min(...periods.map((it) => it.from)), until, voters }];
+    const period = covering(periods);
+    if (period === null || until === undefined || until === -Infinity) return [];
+    return [{ ...period, until, voters }];
   }
 
   /** Whether the voters send their writes to this peer. Three voters send none to a member. */
@@ -230,17 +255,18 @@ export class LostVoters {
   }
 }
 
-function endedBy(voter: Exclude<Voter, { state: 'linked' }>, at: number): Voter {
+function endedBy(voter: UnlinkedVoter, at: number): Voter {
   // A finite `until` is already a bound, and may include the lead of the voter's clock.
   const until = voter.until === Infinity ? at : voter.until;
-  return { state: 'inactive', from: voter.from, until };
+  return { state: 'inactive', cause: voter.cause, from: voter.from, until };
 }
 
 /** Returns the shortest period that contains all of these. */
 function covering(periods: readonly UnknownPeriod[]): UnknownPeriod | null {
-  if (periods.length === 0) return null;
+  const cause = causes.find((each) => periods.some((period) => period.cause === each));
+  if (cause === undefined) return null;
   return {
-    cause: periods.some(({ cause }) => cause === 'refused') ? 'refused' : 'lost',
+    cause,
     from: Math.min(...periods.map(({ from }) => from)),
     until: Math.max(...periods.map(({ until }) => until)),
   };

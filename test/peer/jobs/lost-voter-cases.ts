@@ -279,8 +279,17 @@ const notLost: Cases = {
   'a run starts if it was waiting for its lock when the voter crashed': outage(async (it) => {
     const [a] = await it.form('ab');
     await it.service.world.run(a?.acquire('job'), lease);
-    await it.at(10_000);
+    await it.at(1_000);
     it.remove('a');
+    await it.expect('b');
+  }),
+
+  'a singleton call after a crash runs an earlier due time': outage(async (it) => {
+    const [, b] = await it.service.form('a', 'b');
+    await it.at(10);
+    it.remove('a');
+    await it.at(recoveryMs);
+    await it.service.world.run(it.call(b));
     await it.expect('b');
   }),
 
