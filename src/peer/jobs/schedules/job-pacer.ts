@@ -32,8 +32,8 @@ const diskTasks = { min: 8, max: 32 };
 /** Maximum total time that one burst of claims waits for the disk (rule 15.26). */
 const diskWaitMsMax = 250;
 
-/** No claims are admitted while this many jobs hold their locks and wait at the `StartGate`. */
-const atGateMax = 64;
+/** No claims are admitted while this many jobs wait at the `StartGate`. */
+const atGateMax = 16;
 
 export class JobPacer {
   readonly #runtime: Runtime;

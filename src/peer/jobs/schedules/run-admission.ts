@@ -8,21 +8,27 @@ import { wait } from '../../runtime/wait.ts';
 import type { Ticket } from '../records/start-gate.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
-/** Share of `maxHold` that an attempt may spend waiting for other jobs, in each of two queues. */
+/** Share of `maxHold` that an attempt may spend waiting for its group. */
 const queuedShareMax = 0.1;
+
+/**
+ * How long a recorded attempt may wait for the other jobs of its group. Undoing the record takes
+ * time too, and the run is lost if the lock expires meanwhile, so a short wait is the smaller risk.
+ */
+const recordedWait = { shareMax: 0.25, msMin: 100 };
 
 /** All schedules form one batch. The batches of singleton calls are not negative. */
 const batch = -1;
 
 export class RunAdmission {
   readonly #context: ScheduleContext;
-  readonly #queuedMsMax: number;
+  readonly #maxHoldMs: number;
   /** A ticket that was admitted while the schedule had no lock. */
   #reserved: Ticket | null = null;
 
   constructor(context: ScheduleContext, job: ScheduledJob) {
     this.#context = context;
-    this.#queuedMsMax = job.maxHoldMs * queuedShareMax;
+    this.#maxHoldMs = job.maxHoldMs;
   }
 
   /** Whether the gate is waiting for this schedule. */
@@ -39,7 +45,7 @@ export class RunAdmission {
   /** Waits with the lock. Returns `false` if the schedule must release it and call `reserve`. */
   async waitForGroup(admitted: Promise<void>, signal: AbortSignal): Promise<boolean> {
     const { pacer, runtime } = this.#context;
-    const ms = Math.ceil(this.#queuedMsMax);
+    const ms = Math.ceil(this.#maxHoldMs * queuedShareMax);
     const limits = ms === Infinity ? { signal } : { runtime, ms, signal };
     const waiting = wait<boolean>(limits, (resolve) => void admitted.then(() => resolve(true)));
     return (await pacer.atGate(waiting)) === true;
@@ -49,7 +55,8 @@ export class RunAdmission {
   async waitForWork(): Promise<boolean> {
     const { pacer, records, runtime } = this.#context;
     const { startCount } = records.gate;
-    const deadline = runtime.monotonic() + this.#queuedMsMax;
+    const waitMs = Math.max(recordedWait.msMin, this.#maxHoldMs * recordedWait.shareMax);
+    const deadline = runtime.monotonic() + waitMs;
     await pacer.admit('work');
     // If no job has started, the application is busy, and a new lock would fare no better.
     return records.gate.startCount === startCount || runtime.monotonic() <= deadline;
@@ -57,9 +64,11 @@ export class RunAdmission {
 
   /** Waits without the lock, and keeps the ticket for the next step. */
   async reserve(ticket: Ticket, signal: AbortSignal): Promise<void> {
-    const { admitted } = ticket;
+    const admitted = ticket.admitted ?? Promise.resolve();
     try {
-      if (admitted) await wait<void>({ signal }, (resolve) => void admitted.then(resolve));
+      await this.#context.pacer.atGate(
+        wait<void>({ signal }, (resolve) => void admitted.then(resolve)),
+      );
     } catch (error) {
       ticket.leave();
       throw error;
