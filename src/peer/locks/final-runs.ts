@@ -9,11 +9,11 @@ import type { Grant, Grants } from './held-lock.ts';
 type Enclosing = readonly Grant[] | 'unknown';
 
 export class FinalRuns {
-  /** Keyed by the run's lock. A run counts until that lock is gone, so its outcome is recorded. */
+  /** Keyed by the run's lock. A run stops counting when that lock is gone, at the latest. */
   readonly #runs = new Map<Grant, Enclosing>();
 
   constructor(grants: Grants) {
-    grants.onForgotten = (grant) => this.#runs.delete(grant);
+    grants.onForgotten = (grant) => this.delete(grant);
   }
 
   get isEmpty(): boolean {
@@ -31,6 +31,10 @@ export class FinalRuns {
     const earlier = this.#runs.get(grant) ?? [];
     if (earlier === 'unknown' || enclosing === 'unknown') this.#runs.set(grant, 'unknown');
     else this.#runs.set(grant, [...new Set([...earlier, ...enclosing])].filter(isHeld));
+  }
+
+  delete(grant: Grant): void {
+    this.#runs.delete(grant);
   }
 
   hasAnyOf(grants: readonly Grant[]): boolean {

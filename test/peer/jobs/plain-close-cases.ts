@@ -133,6 +133,16 @@ export const plainCloseCases: Readonly<Record<string, () => Promise<void>>> = {
     ok((await world.run(call, 50)) instanceof PeerClosedError);
   },
 
+  async 'close() does not wait for a finished run whose outcome cannot be recorded'() {
+    const { world, a } = await meshOfThree();
+    const { finish } = await startRun(world, a, (peer, work) => peer.schedule('job', 1_000, work));
+    world.network.silence('a', 'b', 'c');
+    finish();
+    await world.settle();
+    await world.run(a.close(), 3_000);
+    deepStrictEqual(a.status().state, 'closed');
+  },
+
   async 'a node-cron task keeps its locks until it completes'() {
     const { world, a } = await meshOfThree();
     const coordinator = a.runCoordinator();
