@@ -60,7 +60,7 @@ export class ExitWatches {
   follow(voters: ReadonlyMap<string, PeerId>): void {
     for (const [peer, watch] of this.#watches) {
       const { connection, timer, wasReset } = watch;
-      if (!wasReset && !connection?.wasAccepted) this.#markActive(watch);
+      if (!(wasReset || connection?.wasAccepted)) this.#markActive(watch);
       if ([...voters.values()].includes(peer)) continue;
       this.#watches.delete(peer);
       timer?.cancel();
