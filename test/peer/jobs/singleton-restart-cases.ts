@@ -293,12 +293,17 @@ const waiting: Cases = {
     sim.partition([[voter.id], [member.id]]);
     await sim.sleep(20_000);
     const now = Math.ceil(Date.now() / 1_000) * 1_000;
-    const waitingCall = it.call(now, member);
-    equal(await it.call(now, voter), 'ran');
+    const times = [now - 1_000, now];
+    const waitingCalls = times.map((time) => it.call(time, member));
+    for (const time of times) equal(await it.call(time, voter), 'ran');
     await voter.stop();
     sim.heal();
-    equal(await waitingCall, 'skipped');
-    ok(it.warnings.some(({ type }) => type === 'job-skipped'));
+    deepStrictEqual(await Promise.all(waitingCalls), ['skipped', 'skipped']);
+    const reported = it.warnings.filter(({ type }) => type === 'job-skipped');
+    deepStrictEqual(
+      reported.map((warning) => Number(warning.due)),
+      times,
+    );
   }),
 
   'a singleton call fails if no bootstrap follows': story('dns', 2, async (it) => {

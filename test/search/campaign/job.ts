@@ -1,6 +1,6 @@
 /** One job that all instances call, and the `jobs` check for its runs (section 15). */
 
-import { type Lock, OverloadedError } from '../../../src/peer/index.ts';
+import { type Lock, OverloadedError, type PeerWarning } from '../../../src/peer/index.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
 import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';
 
@@ -68,10 +68,15 @@ export class Job {
     const terms = this.#terms;
     const call: Call = { process, due, atMs: terms.sim.now, end: null, work: null };
     this.#calls.push(call);
+    let isReported = false;
+    const onWarning = (warning: PeerWarning): void => {
+      isReported ||= terms.faultLevel !== 'steady' && this.#reportsLostRun(warning, due);
+    };
+    process.peer.on('warning', onWarning);
     try {
       await this.#fire(call);
       // The coordinator of a closing peer answers false, and does not throw.
-      call.end = { atMs: terms.sim.now, hasFailed: process.signal.aborted };
+      call.end = { atMs: terms.sim.now, hasFailed: process.signal.aborted || isReported };
     } catch (error) {
       call.end = { atMs: terms.sim.now, hasFailed: true };
       // Only a string key needs a new record for each occurrence.
@@ -79,6 +84,8 @@ export class Job {
       reach(terms.sim, 'a voter had no room for a fire', isFull);
       const isExcused = isFull || mayFail(terms, process, error);
       this.#check(isExcused, `fails on ${process.id} with ${error}`);
+    } finally {
+      process.peer.off('warning', onWarning);
     }
   }
 
@@ -93,6 +100,13 @@ export class Job {
     }
     if (this.isNamed) for (const calls of fires) this.#judgeFire(calls);
     else this.#judgeCount(fires, spared);
+  }
+
+  /** Whether the warning says that lost voters may have run this occurrence (rule 15.8). */
+  #reportsLostRun({ due: skipped, job, message }: PeerWarning, due: number): boolean {
+    if (!job?.endsWith(this.name) || !message.includes('the mesh lost its voters')) return false;
+    if (this.plan.kind === 'text') return message.includes(`"fire ${due}"`);
+    return !this.isNamed || skipped?.getTime() === due;
   }
 
   async #fire(call: Call): Promise<void> {
