@@ -30,7 +30,7 @@ class Outage {
   }
 
   /** Starts the machines, of which the first gets a vote. */
-  async form(machines: string, options: ScheduleOptions = {}): Promise<MeshPeer[]> {
+  async form(machines: string, options: ScheduleOptions = {}): Promise<readonly MeshPeer[]> {
     const peers = await this.service.form(...machines);
     for (const peer of peers) this.scheduleOn(peer, options);
     ok(peers[0] && votersOf(peers[0]).includes(peers[0].id));
