@@ -17,6 +17,7 @@ export type JobGoal =
   | 'a late run followed skipped due times'
   | 'a first run started late'
   | 'a missed run was reported'
+  | 'a run of a lost voter was not repeated'
   | 'a run was reported without history'
   | 'an unsaved run was not repeated'
   | 'a new instance caught up'

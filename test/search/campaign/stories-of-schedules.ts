@@ -9,6 +9,7 @@ import { runFilesOf } from './saved-run-check.ts';
 import { ScheduledJobs } from './scheduled-jobs.ts';
 import { storiesOfDueRuns } from './stories-of-due-runs.ts';
 import { close } from './stories-of-ordinary-days.ts';
+import { storiesOfPairs } from './stories-of-pairs.ts';
 import { storiesOfSavedRuns } from './stories-of-saved-runs.ts';
 import { singleJobs } from './stories-of-single-jobs.ts';
 import { calm, crash, cut, type Story, threeWithClocks } from './story.ts';
@@ -132,6 +133,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   ...singleJobs,
   ...storiesOfSavedRuns,
   ...storiesOfDueRuns,
+  ...storiesOfPairs,
 };
 
 export const storiesOfSchedules: Readonly<Record<string, Story>> = {

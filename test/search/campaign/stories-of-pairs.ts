@@ -1,0 +1,126 @@
+/**
+ * Stories of two instances around a due time. An outage may separate them, and one may exit in the
+ * meantime. Only one of them votes, so its exit loses the mesh. paired-jobs.ts checks the runs.
+ */
+
+import type { SimNode } from '../../../src/sim/index.ts';
+import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { PairedJobs } from './paired-jobs.ts';
+import { close } from './stories-of-ordinary-days.ts';
+
+interface Pair {
+  readonly voter: SimNode;
+  readonly member: SimNode;
+}
+
+interface Outage {
+  /** Whether the member cannot see when the voter exits. */
+  readonly hidesVoter?: true;
+  readonly needsHosts?: true;
+  /** `sim.heal()` ends the outage. */
+  begin(run: DeployedRun, pair: Pair): unknown;
+}
+
+interface Exit {
+  readonly of: keyof Pair;
+  readonly kind: 'graceful' | 'crash' | 'silent';
+  play(run: DeployedRun, node: SimNode): unknown;
+}
+
+/** Longer than any run. */
+const drain = 5_000;
+
+/**
+ * A crash this close to the due time can fall between a run's record and its start, or lose the
+ * record of a run that has started. This allows for clock skew, and for a delayed message.
+ */
+const crashWindowMs = 500;
+
+const outages: Readonly<Record<string, Outage>> = {
+  'no outage': { begin() {} },
+  'a paused voter': { begin: (_, { voter }) => voter.pause() },
+  'a paused member': { hidesVoter: true, begin: (_, { member }) => member.pause() },
+  'a partition': {
+    hidesVoter: true,
+    needsHosts: true,
+    begin: ({ deployment }, { voter }) => deployment.isolate([voter.id]),
+  },
+  // The new member never meets the voter.
+  'a deploy in a partition': {
+    hidesVoter: true,
+    needsHosts: true,
+    async begin(run, { member, voter }) {
+      run.deployment.isolate([voter.id]);
+      const next = run.deployment.add();
+      await run.until(() => next.isUp, 10);
+      await close(run, member, { drain });
+    },
+  },
+};
+
+const exits: Readonly<Record<string, Exit>> = {
+  'the voter crashes': { of: 'voter', kind: 'crash', play: (run, node) => run.crash(node) },
+  'the voter is killed': { of: 'voter', kind: 'crash', play: kill },
+  'the voter is replaced': { of: 'voter', kind: 'graceful', play: replace },
+  "the voter's host fails": { of: 'voter', kind: 'silent', play: failHost },
+  'the member crashes': { of: 'member', kind: 'crash', play: (run, node) => run.crash(node) },
+  'nobody exits': { of: 'member', kind: 'graceful', play() {} },
+};
+
+const story = { holdsNothing: true, isBrief: true, play, warm: 2 } as const;
+const goal = 'a run of a lost voter was not repeated';
+
+export const storiesOfPairs: Readonly<Record<string, DeployedStory>> = {
+  'schedule-pair-with-dns': { ...story, goal, share: 2 },
+  'schedule-pair-in-kubernetes': { ...story, goal, discovery: { source: 'kubernetes' }, share: 2 },
+  'schedule-pair-on-one-host': { ...story, discovery: { source: 'folder' } },
+};
+
+async function play(run: DeployedRun): Promise<void> {
+  const { deployment, isFolder, sim } = run;
+  const { random } = sim;
+  const [outageName, outage] = random.pick(
+    Object.entries(outages).filter(([, { needsHosts }]) => !(isFolder && needsHosts)),
+  );
+  const [exitName, exit] = random.pick(
+    Object.entries(exits).filter(([, { kind }]) => !(isFolder && kind === 'silent')),
+  );
+  run.outcome = `${outageName}, and ${exitName}`;
+  const jobs = new PairedJobs(run);
+  await jobs.at(random.pick([-run.ms(0, 45), -run.ms(0, 12), run.ms(0, 0.02) - 5, run.ms(0, 3)]));
+  const pair = { voter: run.pick('voter'), member: run.pick('member') };
+  await outage.begin(run, pair);
+  await run.pass(0, random.pick([0, 3, 15, 100, 100]));
+  // A voter that wakes may start the run just before it exits.
+  if (pair.voter.isPaused && random.chance(0.3)) {
+    pair.voter.resume();
+    await run.pass(0, random.pick([0.005, 0.5, 5]));
+  }
+  const isNearDueTime = Math.abs(jobs.offsetMs) < crashWindowMs;
+  const exited = deployment.instances.includes(pair[exit.of]) && exit.play(run, pair[exit.of]);
+  await run.pass(0, random.pick([0, 15, 60]));
+  sim.heal();
+  await exited;
+  if (random.chance(0.3)) {
+    await run.until(() => deployment.instances.every(isReady), 120);
+    await run.pass(0, 15);
+    await deployment.roll({ drain });
+  }
+  const isUnseen = exit.kind === 'silent' || (exit.of === 'voter' && outage.hidesVoter === true);
+  await jobs.check((isUnseen && !isFolder) || (exit.kind === 'crash' && isNearDueTime));
+}
+
+function kill({ deployment }: DeployedRun, { id }: SimNode): void {
+  deployment.kill(id);
+  deployment.add();
+}
+
+function failHost(run: DeployedRun, { id }: SimNode): void {
+  run.deployment.kill(id, { lag: run.ms(0, 40), network: 'silent' });
+  run.deployment.add();
+}
+
+async function replace(run: DeployedRun, node: SimNode): Promise<void> {
+  await close(run, node, { drain });
+  run.deployment.add();
+}
