@@ -7,6 +7,7 @@ import type { Case } from '../case.ts';
 import { Fleet, first, type Plan } from './fleet.ts';
 import { lastingFaultCases } from './lasting-faults.ts';
 import type { Page } from './logbook.ts';
+import { lostVoterJobCases } from './lost-voter-jobs.ts';
 import { mistakes } from './mistakes.ts';
 import { registryCases } from './registry.ts';
 
@@ -40,6 +41,7 @@ export function discoveryCases(plan: Plan): Case[] {
   return [
     ...registryCases(plan), // the longest cases start first
     ...lastingFaultCases(plan),
+    ...lostVoterJobCases(plan),
     ...runs,
     { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) },
     { name: 'the DNS omits a running voter behind a partition', run: breakAssumption },

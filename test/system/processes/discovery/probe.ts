@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LeaderTerm } from '../../../../src/peer/api/election.ts';
 import type { Lock } from '../../../../src/peer/api/lock.ts';
 import type { Peer } from '../../../../src/peer/api/peer.ts';
+import type { ScheduledRun } from '../../../../src/peer/api/schedule.ts';
 import type { PeerStatus } from '../../../../src/peer/api/status.ts';
 import type { HistoryOperation } from '../../../../src/sim/index.ts';
 import { type Hold, holdOf } from '../../../support/hold.ts';
@@ -54,7 +55,10 @@ export type News =
 export type Entry = News & { readonly at: number };
 
 /** The method of the probe that an instance calls. */
-export type Load = 'idle' | 'light' | 'mixed' | 'shortLocks' | 'watch' | 'work';
+export type Load = 'idle' | 'jobs' | 'light' | 'mixed' | 'shortLocks' | 'watch' | 'work';
+
+/** The interval of the `jobs` load. A bootstrap fits between two of its runs. */
+export const jobIntervalMs = 30_000;
 
 /** What the history needs to know about a lock, a permit or a scheduled run. */
 export class Probe {
@@ -159,6 +163,15 @@ export class Probe {
         ({ due }) => this.#note({ type: 'run', job, due: +due }),
         options,
       );
+    }
+  }
+
+  /** Holds its home lock, and schedules a default job and one with retries. */
+  jobs(): void {
+    this.#keepHome(0);
+    for (const [job, options] of Object.entries({ default: {}, retried: { retries: 1 } })) {
+      const work = ({ due }: ScheduledRun): void => this.#note({ type: 'run', job, due: +due });
+      this.#peer.schedule(job, jobIntervalMs, work, options);
     }
   }
 
