@@ -4,7 +4,7 @@ import type { Schedule, ScheduledRun } from '../../../src/peer/api/schedule.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { type DeployedRun, isReady } from './deployed-run.ts';
 import { DueRunCheck, reportMs } from './due-run-check.ts';
-import { hasLostRecords, isAlive, reach } from './job-terms.ts';
+import { isAlive, reach } from './job-terms.ts';
 
 const minuteMs = 60_000;
 const dayMs = 86_400_000;
@@ -152,17 +152,15 @@ export class DefaultJobs {
   }
 
   async #schedule(process: SimProcess, job: Job): Promise<void> {
-    const { isFolder, sim } = this.#run;
+    const { sim } = this.#run;
     const { catchUp, name, runs, unfinished } = job;
     const calledAt = process.wall();
     const runsManually = job.hasEarlierRun && process.peer === this.#firstPeer;
     const work = async (run: ScheduledRun): Promise<void> => {
       const due = run.due.getTime();
       const isLate = due <= calledAt && due >= this.#due;
-      // An instance that was waiting for this run relies on the voters' record alone.
-      const mayRepeat = !isLate && !isFolder && hasLostRecords(sim);
       const what = `${process.id} starts ${due}`;
-      this.#check('once', !runs.hasStarted(due) || mayRepeat, job, `${what} again`);
+      this.#check('once', !runs.hasStarted(due), job, `${what} again`);
       this.#check('once', runs.skipsOf(due) === 0, job, `${what}, which was reported as skipped`);
       this.#check('once', !isLate || calledAt - due < (catchUp ?? graceMs), job, `${what} late`);
       this.#check('once', due >= this.#due || runsManually, job, `${what}, before the job existed`);

@@ -36,7 +36,9 @@ export class DueRunCheck {
       if (type !== 'job-skipped') return;
       // The run with which a job resumes is not skipped. Only the message names it.
       const resumed = /resumed with the run scheduled for (\S+Z)/.exec(message)?.[1];
-      this.#skipped.push({ from: +due, until: resumed ? Date.parse(resumed) : wall() });
+      const last = /runs scheduled from \S+ to (\S+Z)/.exec(message)?.[1];
+      const until = resumed ? Date.parse(resumed) : (last ? Date.parse(last) : +due) + 1;
+      this.#skipped.push({ from: +due, until });
     });
   }
 
