@@ -43,11 +43,17 @@ export class PairedJobs {
   readonly #jobs: readonly Job[];
   readonly #schedules = new Map<Schedule, SimProcess>();
   readonly #due: number;
+  readonly #incident: string;
 
-  /** Schedules the jobs on every instance, and gives them their earlier run. */
-  constructor(run: DeployedRun) {
+  /**
+   * Schedules the jobs on every instance, and gives them their earlier run.
+   *
+   * @param incident describes the story's faults in a failure message
+   */
+  constructor(run: DeployedRun, incident: string) {
     const { deployment, sim } = run;
     this.#run = run;
+    this.#incident = incident;
     this.#jobs = settings.map((job) => ({ ...job, runs: new DueRunCheck(run, job.name) }));
     this.#due = Math.ceil(this.#wall / 1_000) * 1_000 + 55_000;
     const { peer } = sim.random.pick(deployment.instances);
@@ -126,7 +132,7 @@ export class PairedJobs {
   }
 
   #check(check: 'once' | 'done', isTrue: boolean, job: Job, message: string): void {
-    const story = `Job ${job.name} (${this.#run.outcome})`;
+    const story = `Job ${job.name} (${this.#incident})`;
     this.#run.check(`schedule-${check}`, isTrue, `${story}: ${message}`);
   }
 }

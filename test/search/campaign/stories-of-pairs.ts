@@ -27,6 +27,17 @@ interface Exit {
   play(run: DeployedRun, node: SimNode): unknown;
 }
 
+/** What has happened. Times count from the due time. */
+interface Incident {
+  readonly outage: Outage;
+  readonly outageMs: number;
+  readonly exit: Exit;
+  readonly exitMs: number;
+  /** Whether the voter was paused, and whether it resumed before its exit. */
+  readonly hangs: boolean;
+  readonly wakes: boolean;
+}
+
 /** Longer than any run. */
 const drain = 5_000;
 
@@ -35,6 +46,9 @@ const drain = 5_000;
  * record of a run that has started. This allows for clock skew, and for a delayed message.
  */
 const crashWindowMs = 500;
+
+/** Time for a member to notice a timeout, and to connect to the hung voter (rule 13.8). */
+const hangCheckMs = 2_000;
 
 const outages: Readonly<Record<string, Outage>> = {
   'no outage': { begin() {} },
@@ -85,18 +99,20 @@ async function play(run: DeployedRun): Promise<void> {
   const [exitName, exit] = random.pick(
     Object.entries(exits).filter(([, { kind }]) => !(isFolder && kind === 'silent')),
   );
-  run.outcome = `${outageName}, and ${exitName}`;
-  const jobs = new PairedJobs(run);
+  const jobs = new PairedJobs(run, `${outageName}, and ${exitName}`);
   await jobs.at(random.pick([-run.ms(0, 45), -run.ms(0, 12), run.ms(0, 0.02) - 5, run.ms(0, 3)]));
   const pair = { voter: run.pick('voter'), member: run.pick('member') };
+  const outageMs = jobs.offsetMs;
   await outage.begin(run, pair);
   await run.pass(0, random.pick([0, 3, 15, 100, 100]));
   // A voter that wakes may start the run just before it exits.
-  if (pair.voter.isPaused && random.chance(0.3)) {
+  const hangs = pair.voter.isPaused;
+  const wakes = hangs && random.chance(0.3);
+  if (wakes) {
     pair.voter.resume();
     await run.pass(0, random.pick([0.005, 0.5, 5]));
   }
-  const isNearDueTime = Math.abs(jobs.offsetMs) < crashWindowMs;
+  const exitMs = jobs.offsetMs;
   const exited = deployment.instances.includes(pair[exit.of]) && exit.play(run, pair[exit.of]);
   await run.pass(0, random.pick([0, 15, 60]));
   sim.heal();
@@ -106,8 +122,24 @@ async function play(run: DeployedRun): Promise<void> {
     await run.pass(0, 15);
     await deployment.roll({ drain });
   }
-  const isUnseen = exit.kind === 'silent' || (exit.of === 'voter' && outage.hidesVoter === true);
-  await jobs.check((isUnseen && !isFolder) || (exit.kind === 'crash' && isNearDueTime));
+  const doubt = doubtOf(run, { exit, exitMs, hangs, outage, outageMs, wakes });
+  run.outcome = doubt ?? 'no run in doubt';
+  await jobs.check(doubt !== null);
+}
+
+/** Returns why a default job may report its run instead of starting it, or `null` if it may not. */
+function doubtOf({ isFolder, sim }: DeployedRun, incident: Incident): string | null {
+  const { exit, exitMs, hangs, outage, outageMs, wakes } = incident;
+  if (exit.kind === 'crash' && Math.abs(exitMs) < crashWindowMs) return 'a crash at the due time';
+  // On a single host, the job's file shows what the voter has started.
+  if (isFolder || exit.of === 'member') return null;
+  if (exit.kind === 'silent') return 'a silent host failure';
+  if (outage.hidesVoter) return 'an exit that the member cannot see';
+  // The member may have no new link yet, so it misses what the voter does after the pause.
+  if (wakes) return 'an exit just after a pause';
+  // A hang shows only once the link has timed out. Before that, it looks like a lost record.
+  const isHangKnown = outageMs < -sim.mesh.lease - hangCheckMs;
+  return hangs && !isHangKnown && exitMs > 0 ? 'a hang that begins near the due time' : null;
 }
 
 function kill({ deployment }: DeployedRun, { id }: SimNode): void {
