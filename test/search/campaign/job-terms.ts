@@ -45,6 +45,12 @@ export interface Terms {
   check(check: string, isTrue: boolean, message: string): void;
 }
 
+/**
+ * A crash this close to the due time can fall between a run's record and its start, or lose the
+ * record of a run that has started. This allows for clock skew, and for a delayed message.
+ */
+export const crashWindowMs = 500;
+
 const expectedCodes = ['ERR_LOCK_LOST', 'ERR_NO_QUORUM', 'ERR_OVERLOADED', 'ERR_PEER_CLOSED'];
 
 export function mayFail({ faultLevel }: Terms, { signal }: SimProcess, error: unknown): boolean {

@@ -2,7 +2,7 @@
 
 import type { Schedule, ScheduledRun } from '../../../src/peer/api/schedule.ts';
 import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';
-import { isAlive, reach } from './job-terms.ts';
+import { crashWindowMs, isAlive, reach } from './job-terms.ts';
 import type { JudgedRun } from './judged-run.ts';
 import { periodMs, ScheduleCheck, type Settings } from './schedule-check.ts';
 import { SignalCheck } from './signal-check.ts';
@@ -106,6 +106,18 @@ export class ScheduledJobs {
   /** Tells the checks of a fault that may cost locks, and lasts for `ms`. */
   harm(ms: number): void {
     for (const { check } of this.#jobs) check.onHarm(ms);
+  }
+
+  /**
+   * Tells the checks that a node crashes now. If that loses the mesh, a default job may report the
+   * runs that the node may have started (rule 15.8).
+   *
+   * @param silentMs for how long nothing shows that the node has crashed
+   */
+  doubt({ clock }: SimNode, silentMs = 0): void {
+    // A link that closes can have lost the records of the last lease period.
+    const from = silentMs > 0 ? -Infinity : clock.wall - this.sim.mesh.lease;
+    for (const { check } of this.#jobs) check.onDoubt(from, clock.wall + silentMs + crashWindowMs);
   }
 
   /** From now on, a lost record excuses no second start. */

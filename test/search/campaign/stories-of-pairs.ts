@@ -5,6 +5,7 @@
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { crashWindowMs } from './job-terms.ts';
 import { PairedJobs } from './paired-jobs.ts';
 import { close } from './stories-of-ordinary-days.ts';
 
@@ -40,12 +41,6 @@ interface Incident {
 
 /** Longer than any run. */
 const drain = 5_000;
-
-/**
- * A crash this close to the due time can fall between a run's record and its start, or lose the
- * record of a run that has started. This allows for clock skew, and for a delayed message.
- */
-const crashWindowMs = 500;
 
 /** Time for a member to notice a timeout, and to connect to the hung voter (rule 13.8). */
 const hangCheckMs = 2_000;

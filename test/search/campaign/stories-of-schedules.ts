@@ -75,6 +75,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
       const story = async (): Promise<void> => {
         await jobs.at('write', 'retried');
         jobs.harm(0);
+        jobs.doubt(voter);
         run.deployment.kill(voter.id, { lag: 0 });
       };
       void run.pick('member').run((process) => jobs.serve(process));
@@ -235,7 +236,10 @@ async function kill(run: DeployedRun, jobs: ScheduledJobs): Promise<void> {
   const node = await victim(run, jobs);
   const ms = run.ms(1, 10);
   jobs.harm(ms);
-  run.crash(node, ms, run.isFolder ? undefined : run.sim.random.pick([undefined, 'silent']));
+  const network = run.isFolder ? undefined : run.sim.random.pick([undefined, 'silent'] as const);
+  // A silent crash shows once the link has timed out, and the node has restarted.
+  if (!run.isFolder) jobs.doubt(node, network === 'silent' ? ms + 2 * run.sim.mesh.lease : 0);
+  run.crash(node, ms, network);
 }
 
 /** The only voter crashes in a run. The survivor has its record unread, and writes first. */
@@ -251,6 +255,7 @@ async function killBesideBusy(run: DeployedRun, jobs: ScheduledJobs): Promise<vo
   survivor.pause(ms);
   void lock.release();
   await jobs.atSecond(voter, 1);
+  if (!run.isFolder) jobs.doubt(voter);
   voter.crash({ network: 'reset' });
   // A simulated restart breaks the old connections, with all that is unread.
   await run.until(() => !survivor.isPaused, 10);
