@@ -3,7 +3,9 @@
  *
  * - `schedule-once`: a job without retries starts no run twice, and none that it has reported as
  *   skipped. A lost record is no excuse.
- * - `schedule-reported`: each due run starts, or a warning reports it.
+ * - `schedule-reported`: each due run starts, or a warning reports it. If both instances are lost,
+ *   so is the history. A daily run is then reported as possibly missed, and a frequent one is not
+ *   reported (rule 15.31).
  * - `schedule-done`: the job with retries starts. So do the others, unless the story says that the
  *   surviving instance cannot know whether they have.
  */
@@ -44,6 +46,10 @@ export class PairedJobs {
   readonly #schedules = new Map<Schedule, SimProcess>();
   readonly #due: number;
   readonly #incident: string;
+  /** When each process scheduled its jobs. */
+  readonly #calledAt = new Map<SimProcess, number>();
+  /** No instance that was waiting for an earlier due time has survived the faults. */
+  #knownSince = 0;
 
   /**
    * Schedules the jobs on every instance, and gives them their earlier run.
@@ -58,6 +64,7 @@ export class PairedJobs {
     this.#due = Math.ceil(this.#wall / 1_000) * 1_000 + 55_000;
     const { peer } = sim.random.pick(deployment.instances);
     deployment.run((process) => {
+      this.#calledAt.set(process, process.wall());
       const start = async (job: Job): Promise<void> => {
         const schedule = this.#schedule(process, job);
         if (job.hasEarlierRun && process.peer === peer) await schedule.run();
@@ -74,6 +81,12 @@ export class PairedJobs {
   /** Waits until `offsetMs` after the due time, unless that has passed. */
   at(offsetMs: number): Promise<void> {
     return this.#run.sim.sleep(Math.max(0, offsetMs - this.offsetMs));
+  }
+
+  /** Notes which instances have survived. A later deploy must keep what they know. */
+  onFaultsEnded(): void {
+    const survivors = [...this.#calledAt].filter(([process]) => isAlive(this.#run.sim, process));
+    this.#knownSince = Math.min(this.#wall, ...survivors.map(([, calledAt]) => calledAt));
   }
 
   /**
@@ -96,7 +109,8 @@ export class PairedJobs {
         const isDaily = periodMs === dayMs;
         const isOwed = isDaily ? retries !== undefined || !isInDoubt : due === resumesAt;
         if (isOwed) this.#check('done', runs.hasStarted(due), job, `${due} has not started`);
-        runs.require(due);
+        const isForgotten = due <= this.#knownSince && (!isDaily || runs.isSuspected(due));
+        if (!isForgotten) runs.require(due);
         const isSpared = isDaily && runs.hasStarted(due) && runs.skipsOf(due) > 0;
         reach(sim, 'a run of a lost voter was not repeated', isSpared);
       }

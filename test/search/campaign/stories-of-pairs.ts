@@ -112,6 +112,7 @@ async function play(run: DeployedRun): Promise<void> {
   await run.pass(0, random.pick([0, 15, 60]));
   sim.heal();
   await exited;
+  jobs.onFaultsEnded();
   if (random.chance(0.3)) {
     await run.until(() => deployment.instances.every(isReady), 120);
     await run.pass(0, 15);
