@@ -40,6 +40,14 @@ interface Job extends Settings {
   readonly runs: DueRunCheck;
 }
 
+/** Why a daily job without retries need not start its run. */
+interface Excuses {
+  /** A lost voter may have started the run, so any report is enough. */
+  readonly isInDoubt: boolean;
+  /** An outage may have begun between the run's record and its start, which counts as a failure. */
+  readonly mayBeInterrupted: boolean;
+}
+
 export class PairedJobs {
   readonly #run: DeployedRun;
   readonly #jobs: readonly Job[];
@@ -89,12 +97,8 @@ export class PairedJobs {
     this.#knownSince = Math.min(this.#wall, ...survivors.map(([, calledAt]) => calledAt));
   }
 
-  /**
-   * Gives the instances time to act, accounts for each due run, and stops the jobs.
-   *
-   * @param isInDoubt whether a default job may report its run instead of starting it
-   */
-  async check(isInDoubt: boolean): Promise<void> {
+  /** Gives the instances time to act, accounts for each due run, and stops the jobs. */
+  async check({ isInDoubt, mayBeInterrupted }: Excuses): Promise<void> {
     const { deployment, sim } = this.#run;
     await this.#run.until(() => deployment.instances.every(isReady), 120);
     await this.at(0);
@@ -107,10 +111,11 @@ export class PairedJobs {
       const { periodMs, retries, runs } = job;
       for (let due = this.#due; due <= resumesAt; due += periodMs) {
         const isDaily = periodMs === dayMs;
-        const isOwed = isDaily ? retries !== undefined || !isInDoubt : due === resumesAt;
+        if (due <= this.#knownSince && (!isDaily || runs.isSuspected(due))) continue;
+        const isExcused = isInDoubt || (mayBeInterrupted && runs.hasFailed(due));
+        const isOwed = isDaily ? retries !== undefined || !isExcused : due === resumesAt;
         if (isOwed) this.#check('done', runs.hasStarted(due), job, `${due} has not started`);
-        const isForgotten = due <= this.#knownSince && (!isDaily || runs.isSuspected(due));
-        if (!isForgotten) runs.require(due);
+        runs.require(due);
         const isSpared = isDaily && runs.hasStarted(due) && runs.skipsOf(due) > 0;
         reach(sim, 'a run of a lost voter was not repeated', isSpared);
       }

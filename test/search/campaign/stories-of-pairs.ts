@@ -120,7 +120,8 @@ async function play(run: DeployedRun): Promise<void> {
   }
   const doubt = doubtOf(run, { exit, exitMs, hangs, outage, outageMs, wakes });
   run.outcome = doubt ?? 'no run in doubt';
-  await jobs.check(doubt !== null);
+  const mayBeInterrupted = outageName !== 'no outage' && Math.abs(outageMs) < crashWindowMs;
+  await jobs.check({ isInDoubt: doubt !== null, mayBeInterrupted });
 }
 
 /** Returns why a default job may report its run instead of starting it, or `null` if it may not. */
