@@ -18,7 +18,8 @@ export const storiesOfStops: Readonly<Record<string, Story>> = {
         await node.run(async ({ peer }) => {
           const work = async (): Promise<void> => {
             counts.begun += 1;
-            if (node === first) void peer.close({ drain });
+            // The first run is recorded alone, and the second with others (rule 15.37).
+            if (node === first && counts.begun > 1) void peer.close({ drain });
             await peer.locks.request('step', ignore);
             counts.ended += 1;
           };
