@@ -158,6 +158,18 @@ const saving: Cases = {
     equal(runFilesOf(it.sim)?.contents.size, 0);
   }),
 
+  'a batch of saved occurrences starts in order': story('folder', 1, async (it) => {
+    const ids = Array.from({ length: 40 }, (_, at) => `${at}`);
+    for (const id of ids.slice(0, 20)) await it.call(`earlier ${id}`);
+    await it.restart();
+    const started: string[] = [];
+    await withPeer(it.voter, (peer) => {
+      const call = (id: string) => peer.singleton(id, () => started.push(id), { per: 'fire' })(id);
+      return Promise.all(ids.map(call));
+    });
+    deepStrictEqual(started, ids);
+  }),
+
   'a truncated line hides no other saved occurrence': story('folder', 1, async (it) => {
     await it.call(due);
     for (const [name, text] of it.files) it.files.set(name, `${text}${text.slice(0, -3)}`);

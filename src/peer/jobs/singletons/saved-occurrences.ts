@@ -57,6 +57,8 @@ export class SavedOccurrences {
   /** Number of unfinished tasks that no call waits for anymore. */
   #overdue = 0;
   #sweptAt = -Infinity;
+  /** The latest wait for a read or save. */
+  #latest: Promise<unknown> = Promise.resolve();
 
   constructor(context: PeerContext, directory: Directory) {
     this.#context = context;
@@ -70,7 +72,7 @@ export class SavedOccurrences {
   async has(call: JobCall): Promise<boolean> {
     const { job, occurrence, start, tokens } = call;
     const key = keyOf(this.#context.options.mesh.name, call);
-    const shard = await this.#briefly(job, this.#shard(shardOf(call, key), start.wall));
+    const shard = await this.#inOrder(job, this.#shard(shardOf(call, key), start.wall));
     return (shard?.get(key) ?? []).some(({ keepMs, savedAt, token }) => {
       // An ID may recur, so a clock that was far ahead must not block it.
       if (occurrence.kind === 'text' && savedAt > start.wall + aheadMsMax) return false;
@@ -94,7 +96,7 @@ export class SavedOccurrences {
     };
     const file = `${subdirectory}/${fileNameOf(shardOf(call, saved.key), saved)}`;
     this.#unstarted.set(call, { file, line: formatLine({ ...saved, keepMs: 0 }) });
-    const saving = this.#briefly(job, this.#append(file, formatLine(saved)));
+    const saving = this.#inOrder(job, this.#append(file, formatLine(saved)));
     this.#sweep().catch(ignore);
     // The run's lock is already held, so a slow disk must not use up `maxHold`.
     const ms = (job.maxHoldMs ?? Infinity) / 4;
@@ -181,6 +183,14 @@ export class SavedOccurrences {
       if (isExpired && lifecycle.state !== 'closed')
         await this.#directory.remove(`${subdirectory}/${name}`).catch(ignore);
     }
+  }
+
+  /** Like `#briefly`, but resolves after all earlier waits, so that a batch keeps its order. */
+  #inOrder<T>(job: Job, task: Promise<T>): Promise<T | undefined> {
+    const waiting = this.#briefly(job, task);
+    const result = this.#latest.then(() => waiting);
+    this.#latest = result.catch(ignore);
+    return result;
   }
 
   /**
