@@ -45,7 +45,7 @@ export class StartGate {
   startCount = 0;
   readonly #runtime: Runtime;
   readonly #alarm: Alarm;
-  /** The waiting runs of each batch. Batches alternate, so none waits for all of a different one. */
+  /** The waiting runs of each batch. Batches alternate, so that none holds up the others. */
   readonly #queues = new Table<number, Set<Admit>>();
   /** The latest group, or `null` if the gate is idle. */
   #group: Group | null = null;
