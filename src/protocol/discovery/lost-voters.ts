@@ -68,7 +68,9 @@ export class LostVoters {
   #mesh: MeshState | null = null;
   #voters = new Map<PeerId, Voter>();
   /** The addresses that were unresponsive while this peer had never been in a mesh. */
-  readonly #strangers = new Map<string, Loss & { readonly since: number }>();
+  readonly #strangers = new Map<string, Loss>();
+  /** The latest response from each address since this peer's last quorum. */
+  readonly #responses = new Map<string, Report>();
   #isRefused = false;
   /** The latest losses that each other peer has reported. */
   readonly #reported = new Map<PeerId, readonly Loss[]>();
@@ -87,7 +89,7 @@ export class LostVoters {
   get losses(): readonly Loss[] {
     const { configuration, target } = this.#mesh ?? {};
     const groups = [configuration, target].flatMap((it) => (it ? this.#lossOf(it) : []));
-    const strangers = [...this.#strangers.values()].map(({ since: _, ...loss }) => loss);
+    const strangers = [...this.#strangers.values()];
     const refusal = this.#isRefused ? [{ ...always, cause: 'refused', voters: [] } as const] : [];
     // On a single host, the voters' runs outlast them in files (rule 15.20).
     return this.#platform.carriesLocks ? refusal : [...groups, ...strangers, ...refusal];
@@ -117,7 +119,10 @@ export class LostVoters {
 
   /** Records the result of a query that this peer sent without a quorum. */
   onResult(address: string, result: Result, wall: number): void {
-    if (result.kind === 'answers') this.hear(result.report, wall);
+    if (result.kind === 'answers') {
+      this.#responses.set(address, result.report);
+      this.hear(result.report, wall);
+    }
     if (this.#mesh === null) return this.#onStranger(address, result, wall);
     for (const [id, voter] of this.#voters) {
       if (voter.state === 'linked' || voter.state === 'inactive') continue;
@@ -149,14 +154,19 @@ export class LostVoters {
    * Returns the period that this peer must publish when it bootstraps a mesh.
    *
    * @param survivors the peers whose records the new mesh copies (rule 14.7)
+   * @param address this peer's address, if it is bootstrapping
    */
-  periodWithout(survivors: readonly PeerId[]): UnknownPeriod | null {
+  periodWithout(survivors: readonly PeerId[], address?: string): UnknownPeriod | null {
     const present = [this.#id, ...survivors];
     // A surviving voter has the records, or else reports the loss itself.
     const losses = [...this.losses, ...[...this.#reported.values()].flat()].filter(({ voters }) => {
       return !voters.some((id) => present.includes(id));
     });
-    return covering(losses);
+    // A new peer may find a killed voter's address unresponsive, but this peer saw how it exited.
+    const known = [address, ...[...this.#voters.keys()].map((id) => this.#addressOf(id))];
+    const isExplained = (loss: Loss): boolean =>
+      this.#hasTurnedUp(loss, present) || known.some((it) => it && it === loss.stranger?.address);
+    return covering(losses.filter((loss) => !isExplained(loss)));
   }
 
   /** Starts watching a new mesh. @returns the period that this peer must apply in it */
@@ -210,15 +220,16 @@ export class LostVoters {
 
   /** An unresponsive address may hide a mesh that this peer has never reached. */
   #onStranger(address: string, result: Result, wall: number): void {
-    const known = this.#strangers.get(address);
-    if (result.kind === 'silent') {
-      const loss = { ...always, until: wall, voters: [] };
-      this.#strangers.set(address, { ...loss, since: known?.since ?? wall });
-    } else if (known && result.kind === 'answers' && result.report.startedAt <= known.since) {
-      // The same process was there all along.
-      if (result.report.lastQuorum === null) this.#strangers.delete(address);
-      else this.#strangers.set(address, { ...known, voters: [result.report.id] });
-    }
+    if (result.kind !== 'silent') return;
+    const stranger = this.#strangers.get(address)?.stranger ?? { address, since: wall };
+    this.#strangers.set(address, { ...always, until: wall, voters: [], stranger });
+  }
+
+  /** Returns whether the unresponsive peer has turned up, with its records if it has any. */
+  #hasTurnedUp({ stranger }: Loss, present: readonly PeerId[]): boolean {
+    const report = stranger && this.#responses.get(stranger.address);
+    if (report === undefined || report.startedAt > (stranger?.since ?? 0)) return false;
+    return report.lastQuorum === null || present.includes(report.id);
   }
 
   /** Returns the period in which a quorum of the group may have worked without this peer. */
@@ -248,6 +259,7 @@ export class LostVoters {
 
   #forgetSearch(): void {
     this.#strangers.clear();
+    this.#responses.clear();
     this.#isRefused = false;
     this.#reported.clear();
     this.#heard.clear();

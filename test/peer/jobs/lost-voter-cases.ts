@@ -276,6 +276,18 @@ const notLost: Cases = {
     await it.expect('b');
   }),
 
+  "a run starts although a new peer finds the killed voter's address dead": outage(async (it) => {
+    await it.form('ab');
+    await it.at(-1_000);
+    it.service.crash('a');
+    await it.at(-900);
+    it.network.silence('a', 'b', 'c');
+    await it.service.start('c');
+    await it.at(10_000);
+    it.service.listed.delete('a');
+    await it.expect('b');
+  }),
+
   'a run starts if it was waiting for its lock when the voter crashed': outage(async (it) => {
     const [a] = await it.form('ab');
     await it.service.world.run(a?.acquire('job'), lease);
