@@ -102,7 +102,7 @@ async function play(run: DeployedRun): Promise<void> {
   await run.pass(0, random.pick([0, 3, 15, 100, 100]));
   // A voter that wakes may start the run just before it exits.
   const hangs = pair.voter.isPaused;
-  const wakes = hangs && random.chance(0.3);
+  let wakes = hangs && random.chance(0.3);
   if (wakes) {
     pair.voter.resume();
     await run.pass(0, random.pick([0.005, 0.5, 5]));
@@ -110,6 +110,8 @@ async function play(run: DeployedRun): Promise<void> {
   const exitMs = jobs.offsetMs;
   const exited = deployment.instances.includes(pair[exit.of]) && exit.play(run, pair[exit.of]);
   await run.pass(0, random.pick([0, 15, 60]));
+  // A paused voter that has not been killed yet handles its shutdown signal when it wakes.
+  wakes ||= hangs && exit.kind === 'graceful' && pair.voter.isUp;
   sim.heal();
   await exited;
   jobs.onFaultsEnded();
