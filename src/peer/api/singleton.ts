@@ -189,9 +189,9 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
  *
  * Without a quorum, the call waits for one lease period. With `discover`, it waits long enough for
  * a new mesh to form: `discoveryDelay` plus three lease periods, or about a minute with DNS. That
- * longer wait ends after `remember` for a string ID, and at the job's next call for a call without
- * a scheduled time. If the lost voters may have run the occurrence, the new mesh skips it with a
- * `job-skipped` warning.
+ * longer wait ends after a tenth of `remember` for a string ID, and at the job's next call for a
+ * call without a scheduled time. If the lost voters may have run the occurrence, the new mesh skips
+ * it with a `job-skipped` warning.
  *
  * @param fire the time at which the work was due. Omit it if your scheduler does not provide one
  * @returns the result of the work, or `undefined` if this instance does not run the occurrence

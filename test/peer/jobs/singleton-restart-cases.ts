@@ -264,7 +264,7 @@ async function replaceVoter({ sim, voter }: Service): Promise<void> {
 
 const waiting: Cases = {
   'a singleton call outlasts a bootstrap': story('dns', 2, async (it) => {
-    it.options = { remember: minute };
+    it.options = { remember: 10 * minute };
     await replaceVoter(it);
     const outcomes = [due, 'message', undefined].map((fire, at) =>
       Promise.all(it.sim.nodes.map((node) => it.call(fire, node, `job ${at}`))),
@@ -281,6 +281,23 @@ const waiting: Cases = {
     sim.heal();
     equal(await waitingCall, 'ERR_NO_QUORUM');
   }),
+
+  'a record outlasts the wait of a duplicate that came just in time': story(
+    'dns',
+    2,
+    async (it) => {
+      const { member, sim, voter } = it;
+      it.options = { remember: 10 * minute };
+      sim.partition([[voter.id], [member.id]]);
+      equal(await it.call('message', voter), 'ran');
+      await sim.sleep(10 * minute - 1_000);
+      const waitingCall = it.call('message', member);
+      await sim.sleep(40_000);
+      sim.heal();
+      equal(await waitingCall, 'skipped');
+      equal(await it.call('message', member), 'ran');
+    },
+  ),
 
   'calls without a due time do not pile up while an instance is cut off': story(
     'dns',
