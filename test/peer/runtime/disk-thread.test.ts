@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import threads from 'node:worker_threads';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { DiskThread } from '../../../src/peer/runtime/disk-thread.ts';
+import { nodeTimers } from '../../../src/peer/runtime/node-timers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const { Worker } = threads;
@@ -48,4 +49,30 @@ test('the thread needs no pool, and exits after its last call', async () => {
   await new Promise((resolve) => worker.once('exit', resolve));
   expect(await listing).toEqual([]);
   expect(inPool).not.toHaveBeenCalled();
+});
+
+test('a repeatable call starts no thread if the pool responds', async () => {
+  vi.spyOn(nodeTimers, 'setTimeout').mockReturnValue({ unref: () => undefined });
+  const started = vi.spyOn(threads, 'Worker');
+  const disk = new DiskThread({ keepsAlive: false });
+  const folder = temporaryFolder();
+  expect(await disk.callRepeatable('readdir', folder)).toEqual([]);
+  await expect(disk.callRepeatable('mkdir', folder)).rejects.toMatchObject({ code: 'EEXIST' });
+  expect(started).not.toHaveBeenCalled();
+});
+
+test('repeatable calls move to the thread if the pool is busy, and leave one there', async () => {
+  let resume = (): void => {};
+  const busy = new Promise<void>((resolve) => {
+    resume = resolve;
+  });
+  const { promises } = process.getBuiltinModule('node:fs');
+  const inPool = vi.spyOn(promises, 'appendFile').mockReturnValue(busy);
+  const disk = new DiskThread({ keepsAlive: false });
+  onTestFinished(() => disk.close());
+  const path = join(temporaryFolder(), 'log');
+  await Promise.all([...'abc'].map((text) => disk.callRepeatable('appendFile', path, text)));
+  resume();
+  expect(await disk.callRepeatable('readFile', path, 'utf8')).toBe('abc');
+  expect(inPool).toHaveBeenCalledOnce();
 });

@@ -62,7 +62,8 @@ export class SavedOccurrences {
 
   constructor(context: PeerContext, directory: Directory) {
     this.#context = context;
-    this.#directory = directory;
+    // Neither the order of the lines nor a repeated line changes their meaning.
+    this.#directory = directory.withRepeatableCalls?.() ?? directory;
   }
 
   /**
