@@ -53,11 +53,11 @@ type UnlinkedVoter =
 
 const always: UnknownPeriod = { cause: 'lost', from: -Infinity, until: Infinity };
 
-/** The causes, in the order in which they describe a combined period. */
-const causes = ['refused', 'lost', 'crashed'] as const;
+/** A silence this short before a link closes is part of the crash, and no sign of a partition. */
+const crashMs = 250;
 
-/** Time that a voter may take from a due time until it sends the record of the run. */
-const recordingMs = 250;
+/** A voter's first messages follow a due time so closely that its clock's lead needs a margin. */
+const leadErrorMs = 20;
 
 /** How long the address of a killed instance may stay listed, and be unresponsive. */
 const unlistingMsMax = 60_000;
@@ -202,20 +202,17 @@ export class LostVoters {
   #afterLink(id: PeerId, { leadMs, since }: LinkedVoter, view: LinksView): UnlinkedVoter {
     const leaseMs = this.#mesh?.configuration.leaseMs ?? 0;
     const { timedOut, unlinked, wall } = view;
-    const wasListening = this.#getsWrites && wall - this.#resumedAt > leaseMs;
-    // A new link may still have been copying the older records.
-    const hasRecords = wasListening && wall - since > leaseMs;
+    const heardAt = wall - (unlinked.get(id)?.quietMs ?? leaseMs);
+    // A link needs time to deliver the older records, when it is new and after a pause.
+    const hasRecords = this.#getsWrites && heardAt - Math.max(since, this.#resumedAt) > leaseMs / 4;
     if (timedOut.has(id)) {
       return { state: 'timed-out', missedUntil: hasRecords ? -Infinity : wall, ...always };
     }
-    // Only the link's last messages can be missing. The voter starts its runs by its own clock.
-    const heardAt = wall - (unlinked.get(id)?.quietMs ?? leaseMs);
-    return {
-      state: 'unlinked',
-      cause: wasListening ? 'crashed' : 'lost',
-      from: hasRecords ? heardAt - recordingMs + Math.min(0, leadMs) : -Infinity,
-      until: wall + Math.max(0, leadMs),
-    };
+    if (!hasRecords) return { state: 'unlinked', ...always, until: wall + Math.max(0, leadMs) };
+    // A voter sends a record before it starts the run, so only a silence can hide one. It starts
+    // its runs by its own clock.
+    const silence = { from: heardAt + leadMs + leadErrorMs, until: wall + leadMs - crashMs };
+    return { state: 'unlinked', ...always, ...silence };
   }
 
   /** An unresponsive address may hide a mesh that this peer has never reached. */
@@ -241,7 +238,7 @@ export class LostVoters {
     });
     const until = periods.map((it) => it.until).sort((one, other) => other - one)[group.quorum - 1];
     const period = covering(periods);
-    if (period === null || until === undefined || until === -Infinity) return [];
+    if (period === null || until === undefined || until <= period.from) return [];
     return [{ ...period, until, voters }];
   }
 
@@ -275,10 +272,9 @@ function endedBy(voter: UnlinkedVoter, at: number): Voter {
 
 /** Returns the shortest period that contains all of these. */
 function covering(periods: readonly UnknownPeriod[]): UnknownPeriod | null {
-  const cause = causes.find((each) => periods.some((period) => period.cause === each));
-  if (cause === undefined) return null;
+  if (periods.length === 0) return null;
   return {
-    cause,
+    cause: periods.some(({ cause }) => cause === 'refused') ? 'refused' : 'lost',
     from: Math.min(...periods.map(({ from }) => from)),
     until: Math.max(...periods.map(({ until }) => until)),
   };

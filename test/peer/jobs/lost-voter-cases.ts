@@ -37,6 +37,13 @@ class Outage {
     return peers;
   }
 
+  /** Starts the voter `a`, whose clock is ahead by `leadMs`. */
+  async startVoter(leadMs: number): Promise<MeshPeer> {
+    const a = await this.service.start('a', {}, { wallOffsetMs: leadMs });
+    await this.service.world.run(a.ready(), foundingMs);
+    return a;
+  }
+
   scheduleOn(peer: MeshPeer, options: ScheduleOptions = {}, when = '1 0 * * *'): void {
     peer.schedule('job', when, this.#workOn(peer), { ...options, timezone: 'UTC' });
   }
@@ -57,6 +64,13 @@ class Outage {
       this.service.crash(machine);
       this.service.listed.delete(machine);
     }
+  }
+
+  /** Crashes `a`. The other machine sees that, but loses what was in transit. */
+  crashUnheard(): void {
+    this.network.cut('a', 'b');
+    this.remove('a');
+    this.network.mend('a', 'b');
   }
 
   async expect(starts: string, skips = ''): Promise<void> {
@@ -86,6 +100,20 @@ async function loseVoter(it: Outage, options: ScheduleOptions = {}): Promise<voi
   it.network.silence('a', 'b');
   await it.at(10_000);
   it.remove('a');
+}
+
+/** The voter runs the job unheard, and crashes before its link times out. */
+function silentVoter(leadMs: number): () => Promise<void> {
+  return outage(async (it) => {
+    for (const peer of [await it.startVoter(leadMs), await it.service.start('b')]) {
+      it.scheduleOn(peer);
+    }
+    await it.at(-50 - Math.max(0, leadMs));
+    it.network.silence('a', 'b');
+    await it.at(500 - leadMs);
+    it.crashUnheard();
+    await it.expect('a', 'b');
+  });
 }
 
 const notRepeated: Cases = {
@@ -162,18 +190,9 @@ const notRepeated: Cases = {
     await it.expect('a', 'b');
   }),
 
-  'a run is reported if a crash loses its record although clocks differ': outage(async (it) => {
-    const a = await it.service.start('a', {}, { wallOffsetMs: 3_000 });
-    await it.service.world.run(a.ready(), foundingMs);
-    for (const peer of [a, await it.service.start('b')]) it.scheduleOn(peer);
-    await it.at(-3_050);
-    it.network.silence('a', 'b');
-    await it.at(-2_950);
-    it.network.cut('a', 'b');
-    it.remove('a');
-    it.network.mend('a', 'b');
-    await it.expect('a', 'b');
-  }),
+  'a run is reported if the voter was silent from before it until a crash': silentVoter(0),
+  'a run is reported if a silent voter with a fast clock crashes': silentVoter(3_000),
+  'a run is reported if a silent voter with a slow clock crashes': silentVoter(-3_000),
 
   'a singleton call that waits for the bootstrap is reported': outage(async (it) => {
     const [a, b] = await it.service.form('a', 'b');
@@ -234,7 +253,44 @@ async function hangAfterPartition(): Promise<void> {
   });
 }
 
+interface Batch {
+  readonly leadMs?: number;
+  /** When the member starts. */
+  readonly joinAt?: number;
+  /** When the voter falls silent and crashes, by its own clock. */
+  readonly silentAt?: number;
+  readonly crashAt: number;
+}
+
+/** The voter starts one job of a batch, and crashes while the other waits for its lock. */
+function crashInBatch(batch: Batch): () => Promise<void> {
+  const { crashAt, joinAt = -20_000, leadMs = 0, silentAt = Math.min(crashAt, 100) } = batch;
+  return outage(async (it) => {
+    const a = await it.startVoter(leadMs);
+    await it.service.world.run(a.acquire('job'), lease);
+    a.schedule('first', '1 0 * * *', () => {}, { timezone: 'UTC' });
+    await it.at(joinAt);
+    it.scheduleOn(await it.service.start('b'));
+    await it.at(silentAt - leadMs);
+    it.network.silence('a', 'b');
+    await it.at(crashAt - leadMs);
+    it.crashUnheard();
+    await it.expect('b');
+  });
+}
+
 const notLost: Cases = {
+  'the rest of a batch starts if it begins with a crash': crashInBatch({
+    silentAt: -5,
+    crashAt: 5,
+  }),
+  'the rest of a batch starts after a crash in a quick job': crashInBatch({ crashAt: 90 }),
+  'the rest of a batch starts after a crash in a blocking job': crashInBatch({
+    crashAt: lease / 2,
+  }),
+  'the rest of a batch starts if the clocks differ': crashInBatch({ crashAt: 900, leadMs: 3_000 }),
+  'the rest of a batch starts on a new member': crashInBatch({ crashAt: 90, joinAt: -3_000 }),
+
   'a job with retries starts although a lost voter may have run it': outage(async (it) => {
     await loseVoter(it, { retries: 1 });
     await it.expect('ab');
@@ -285,14 +341,6 @@ const notLost: Cases = {
     await it.service.start('c');
     await it.at(10_000);
     it.service.listed.delete('a');
-    await it.expect('b');
-  }),
-
-  'a run starts if it was waiting for its lock when the voter crashed': outage(async (it) => {
-    const [a] = await it.form('ab');
-    await it.service.world.run(a?.acquire('job'), lease);
-    await it.at(1_000);
-    it.remove('a');
     await it.expect('b');
   }),
 

@@ -16,8 +16,6 @@ export const unknownRunCauses: Readonly<Record<UnknownPeriod['cause'], string>> 
   lost:
     'the mesh lost its voters, for example to a network or host failure, and they may have run ' +
     'it without the knowledge of the remaining instances.',
-  crashed:
-    'the mesh lost its voters in a crash at about that time, and they may have just started it.',
 };
 
 /** Maximum number of periods to remember. Each bootstrap adds at most one. */
@@ -54,8 +52,7 @@ export class UnknownRuns {
   ): UnknownPeriod | undefined {
     const due = occurrence.kind === 'time' ? Number(occurrence.value) : -Infinity;
     const whenDue = start.wall - due < lateMsMax ? this.periodOf(due) : undefined;
-    // A program that calls its jobs in sequence must get through the rest after a crash.
-    return this.#periodAt(start.at) ?? (whenDue?.cause === 'crashed' ? undefined : whenDue);
+    return this.#periodAt(start.at) ?? whenDue;
   }
 
   /** Notes a peer that cannot link with this one, because its secret or version differs. */
