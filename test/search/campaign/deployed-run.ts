@@ -100,6 +100,8 @@ export class DeployedRun extends JudgedRun {
   readonly platformEffects: PlatformEffects;
   severity: Severity;
   hasOneMesh = true;
+  /** Whether discovery omits cut-off voters, so that a new mesh cannot know of their runs. */
+  hidesVoters = false;
   /** If the story sets this, the campaign prints how many runs had each outcome. */
   outcome: string | undefined;
   readonly #measures: Measures = { gapMs: 0, instancesMax: 0 };

@@ -12,6 +12,7 @@ import type { SimProcess } from '../../../src/sim/index.ts';
 import { leaderLock } from '../../support/leader-lock.ts';
 import { promptMs } from './budget.ts';
 import type { DeployedRun } from './deployed-run.ts';
+import { hasLostRecords } from './job-terms.ts';
 
 /** A lock that its application has not released. */
 interface Holding {
@@ -237,7 +238,7 @@ export class Service {
     const run = this.#run;
     let due = 0;
     const work = (): void => {
-      const isExcused = !run.hasOneMesh;
+      const isExcused = !run.hasOneMesh || (run.hidesVoters && hasLostRecords(run.sim));
       run.check('jobs', !this.#fires.has(due) || isExcused, `The job due at ${due} runs twice`);
       this.#fires.add(due);
     };

@@ -70,6 +70,7 @@ async function removeLabels(run: DeployedRun, policy: Policy): Promise<void> {
   await run.warm(sim.random.pick([1, 1, 2, 3, 4]));
   await run.pass(0, 12);
   const { voters } = deployment;
+  run.hidesVoters = true;
   const ends = voters.map((voter) => applyPolicy(run, voter, policy));
   for (const voter of voters) podOf(voter).hasLabel = false;
   await awaitRival(run, run.add(5, { boot: run.ms(0.1, 3), lag: 0 }));
