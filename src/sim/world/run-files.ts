@@ -3,7 +3,7 @@
  * crash or pause between any two calls, and between creating a file and writing it.
  */
 
-import type { Directory } from '../../peer/runtime/runtime.ts';
+import { type Directory, occurrencesName } from '../../peer/runtime/runtime.ts';
 import type { Kernel } from './kernel.ts';
 import type { Actor } from './schedule.ts';
 import type { SocketFiles } from './socket-directory.ts';
@@ -32,7 +32,8 @@ export class RunFiles {
       this.onCall(actor, call, name);
       return this.#later(actor, call, () => act(this.#locate(name)));
     };
-    const exists = (): boolean => this.contents.size > 0;
+    const exists = (): boolean =>
+      [...this.contents.keys()].some((name) => name !== occurrencesName);
     const stamp = (): string | null => (exists() ? this.#sockets.stamp : null);
     return {
       path: 'runs',

@@ -6,7 +6,7 @@
 
 import { codeOf } from '../../api/thrown-values.ts';
 import type { PeerContext } from '../../driver/peer-context.ts';
-import type { Directory } from '../../runtime/runtime.ts';
+import { type Directory, occurrencesName as subdirectory } from '../../runtime/runtime.ts';
 import { wait } from '../../runtime/wait.ts';
 import { removedAfterMs } from '../schedules/saved-runs.ts';
 import { slowDiskError } from '../schedules/schedule-warnings.ts';
@@ -23,8 +23,6 @@ import {
   type SavedOccurrence,
   shardOf,
 } from './saved-occurrence-format.ts';
-
-const subdirectory = 'occurrences';
 
 /** Maximum wait for one read or save. */
 const waitMsMax = 1_000;
