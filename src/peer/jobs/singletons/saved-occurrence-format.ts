@@ -54,14 +54,17 @@ export function formatLine({ keepMs, key, origin, savedAt, token }: SavedOccurre
 }
 
 /**
- * Returns the complete lines that have not been withdrawn. Their order does not matter, because a
- * withdrawal at exit can overtake its line.
+ * Returns the key's complete lines that have not been withdrawn. Their order does not matter,
+ * because a withdrawal at exit can overtake its line. Parsing all lines of a large file would block
+ * the event loop, and take five times its size in memory.
  */
-export function parseLines(text: string): SavedOccurrence[] {
+export function findLines(text: string, key: string): SavedOccurrence[] {
   const attempts = new Map<string, SavedOccurrence>();
-  for (const match of text.matchAll(/^(([\da-f]{32}) (\d+) (\d+) (\d+)) (\d+);/gm)) {
-    const [, attempt = '', key = '', origin, token, savedAt, keepMs] = match;
-    if (attempts.get(attempt)?.keepMs === 0) continue;
+  const fields = / ((\d+) (\d+) (\d+)) (\d+);/y;
+  for (let at = text.indexOf(key); at >= 0; at = text.indexOf(key, at + key.length)) {
+    fields.lastIndex = at + key.length;
+    const [, attempt, origin, token, savedAt, keepMs] = fields.exec(text) ?? [];
+    if (attempt === undefined || attempts.get(attempt)?.keepMs === 0) continue;
     attempts.set(attempt, {
       key,
       origin: Number(origin),

@@ -16,11 +16,10 @@ import { diskWarning } from './job-warnings.ts';
 import { aheadMsMax } from './occurrence.ts';
 import {
   fileNameOf,
+  findLines,
   formatLine,
   keyOf,
   parseFileName,
-  parseLines,
-  type SavedOccurrence,
   shardOf,
 } from './saved-occurrence-format.ts';
 
@@ -36,8 +35,8 @@ const overdueMax = 10_000;
 /** How long an expired file stays, for calls that began earlier. Also the interval of the sweep. */
 const graceMs = 300_000;
 
-/** The saved attempts of one shard, by key. */
-type Shard = ReadonlyMap<string, readonly SavedOccurrence[]>;
+/** The text of each file in one shard, by the time at which it expires. */
+type Shard = Map<number, string>;
 
 /** What this peer has read since it entered the mesh with this origin. */
 interface Reading {
@@ -71,8 +70,14 @@ export class SavedOccurrences {
   async has(call: JobCall): Promise<boolean> {
     const { job, occurrence, start, tokens } = call;
     const key = keyOf(this.#context.options.mesh.name, call);
+    const currentOrigin = this.#context.mesh.state.origin;
     const shard = await this.#inOrder(job, this.#shard(shardOf(call, key), start.wall));
-    return (shard?.get(key) ?? []).some(({ keepMs, savedAt, token }) => {
+    const lines = [...(shard ?? [])].flatMap(([expiresAt, text]) => {
+      if (expiresAt < start.wall - graceMs) shard?.delete(expiresAt);
+      return start.wall < expiresAt ? findLines(text, key) : [];
+    });
+    return lines.some(({ keepMs, origin, savedAt, token }) => {
+      if (origin === currentOrigin) return false;
       // An ID may recur, so a clock that was far ahead must not block it.
       if (occurrence.kind === 'text' && savedAt > start.wall + aheadMsMax) return false;
       return start.wall < savedAt + keepMs && !tokens.includes(token);
@@ -146,20 +151,17 @@ export class SavedOccurrences {
     return shard;
   }
 
-  /** Reads the lines that earlier meshes have added to a shard, except in expired files. */
+  /** Reads the files of a shard, except the expired ones. */
   async #read(reading: Reading, shard: string, since: number): Promise<Shard> {
-    const attempts = new Map<string, SavedOccurrence[]>();
+    const texts: Shard = new Map();
     reading.names ??= this.#directory.list(subdirectory);
     for (const name of await reading.names) {
       const file = parseFileName(name);
       if (file?.shard !== shard || file.expiresAt < since) continue;
       const text = await this.#directory.read(`${subdirectory}/${name}`).catch(ignoreIfMissing);
-      for (const saved of parseLines(text ?? '')) {
-        if (saved.origin === reading.origin) continue;
-        attempts.set(saved.key, [...(attempts.get(saved.key) ?? []), saved]);
-      }
+      texts.set(file.expiresAt, text ?? '');
     }
-    return attempts;
+    return texts;
   }
 
   async #append(file: string, line: string): Promise<void> {
