@@ -2,6 +2,8 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { RunDirectory } from '../../../src/peer/runtime/run-directory.ts';
+import { runSim } from '../../../src/sim/index.ts';
+import { runFilesOf } from '../../search/campaign/saved-run-check.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('saved occurrences alone do not call for a shutdown note, which needs a thread', async () => {
@@ -11,4 +13,34 @@ test('saved occurrences alone do not call for a shutdown note, which needs a thr
   expect([directory.exists(), directory.stamp()]).toEqual([false, null]);
   await directory.createDirectory('job');
   expect([directory.exists(), directory.stamp()]).toEqual([true, expect.any(String)]);
+});
+
+/** Real files of 0.8.0. Later versions must read them, so never write them again. */
+const stored = {
+  'i6-1799183400960':
+    '\n64a8f06831ef50f9cc4fb15a359335ed 2563115293 389580457799680 1799179616456 3600000;',
+  't114-1799272529920':
+    '\n1df274be45c1261f790ea24e829ff6a1 2563115293 389580457689088 1799179616442 86400000;' +
+    '\n5c7d91df67aa1cbaa4b220f749879abe 2563115293 389580457816064 1799179616461 86400000;',
+};
+
+const withdrawn = Object.entries(stored).map(([name, text]): [string, string] => {
+  return [name, `${text}${text.replaceAll(/\d+;/g, '0;')}`];
+});
+
+test.each([
+  ['skips the occurrences that 0.8.0 saved', Object.entries(stored), false],
+  ['runs the occurrences that 0.8.0 withdrew', withdrawn, true],
+])('a singleton %s', async (_, files, runs) => {
+  const due = '2026-01-01T03:00:00.000Z';
+  const options = { nodes: 1, discovery: { source: 'folder' }, seeds: [1] } as const;
+  await runSim({ ...options, startTime: 1_799_179_700_000 }, async (sim) => {
+    runFilesOf(sim)?.contents.set('occurrences', new Map(files));
+    await sim.node('a').run(async ({ peer }) => {
+      const job = peer.singleton('invoices', () => true, { per: 'fire' });
+      expect((await job(new Date(due))) ?? false).toBe(runs);
+      expect((await job('message-17')) ?? false).toBe(runs);
+      expect(await peer.runCoordinator().shouldRun(`backup:${due}`, 30_000)).toBe(runs);
+    });
+  });
 });
