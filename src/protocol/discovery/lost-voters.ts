@@ -59,6 +59,9 @@ const crashMs = 250;
 /** A voter's first messages follow a due time so closely that its clock's lead needs a margin. */
 const leadErrorMs = 20;
 
+/** Time that a new link may take until the voter forwards its writes (rule 14.7). */
+const firstWriteMs = 250;
+
 /** How long the address of a killed instance may stay listed, and be unresponsive. */
 const unlistingMsMax = 60_000;
 
@@ -204,15 +207,18 @@ export class LostVoters {
     const { timedOut, unlinked, wall } = view;
     const heardAt = wall - (unlinked.get(id)?.quietMs ?? leaseMs);
     // A link needs time to deliver the older records, when it is new and after a pause.
-    const hasRecords = this.#getsWrites && heardAt - Math.max(since, this.#resumedAt) > leaseMs / 4;
+    const listeningAt = Math.max(since, this.#resumedAt);
+    const hasRecords = this.#getsWrites && heardAt - listeningAt > leaseMs / 4;
     if (timedOut.has(id)) {
       return { state: 'timed-out', missedUntil: hasRecords ? -Infinity : wall, ...always };
     }
-    if (!hasRecords) return { state: 'unlinked', ...always, until: wall + Math.max(0, leadMs) };
-    // A voter sends a record before it starts the run, so only a silence can hide one. It starts
-    // its runs by its own clock.
+    // A voter sends a record before it starts the run, so only a silence can hide a new one. It
+    // starts its runs by its own clock.
     const silence = { from: heardAt + leadMs + leadErrorMs, until: wall + leadMs - crashMs };
-    return { state: 'unlinked', ...always, ...silence };
+    if (hasRecords) return { state: 'unlinked', ...always, ...silence };
+    const hasNewRecords = this.#getsWrites && silence.until <= silence.from;
+    const until = hasNewRecords ? Math.min(wall, listeningAt + firstWriteMs) : wall;
+    return { state: 'unlinked', ...always, until: until + Math.max(0, leadMs) };
   }
 
   /** An unresponsive address may hide a mesh that this peer has never reached. */

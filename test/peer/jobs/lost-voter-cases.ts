@@ -23,6 +23,8 @@ class Outage {
   /** The machines on which the job started, and those that blamed lost voters for a skip. */
   readonly #starts: string[] = [];
   readonly #skips = new Set<string>();
+  /** What a run does after its start. */
+  work: () => unknown = () => {};
   readonly #due = this.service.world.wallAtZero + minute;
 
   get network(): Service['world']['network'] {
@@ -79,13 +81,16 @@ class Outage {
     deepStrictEqual(outcome, { starts, skips });
   }
 
-  #workOn(peer: MeshPeer): () => void {
+  #workOn(peer: MeshPeer): () => unknown {
     const machine = peer.id.charAt(0);
     peer.on('warning', ({ message, type }) => {
       if (type === 'job-skipped' && /T00:01:00.*lost its voters/.test(message))
         this.#skips.add(machine);
     });
-    return () => void this.#starts.push(machine);
+    return () => {
+      this.#starts.push(machine);
+      return this.work();
+    };
   }
 }
 
@@ -194,6 +199,16 @@ const notRepeated: Cases = {
   'a run is reported if a silent voter with a fast clock crashes': silentVoter(3_000),
   'a run is reported if a silent voter with a slow clock crashes': silentVoter(-3_000),
 
+  'a run is reported by a member whose three voters crash': outage(async (it) => {
+    const [a, , c] = await it.service.form('a', 'b', 'c', 'd');
+    ok(!votersOf(c).includes(c.id));
+    it.work = () => new Promise(() => {});
+    for (const peer of [a, c]) it.scheduleOn(peer);
+    await it.at(5_000);
+    it.remove('abd');
+    await it.expect('a', 'c');
+  }),
+
   'a singleton call that waits for the bootstrap is reported': outage(async (it) => {
     const [a, b] = await it.service.form('a', 'b');
     await it.at(-1_000);
@@ -289,7 +304,7 @@ const notLost: Cases = {
     crashAt: lease / 2,
   }),
   'the rest of a batch starts if the clocks differ': crashInBatch({ crashAt: 900, leadMs: 3_000 }),
-  'the rest of a batch starts on a new member': crashInBatch({ crashAt: 90, joinAt: -3_000 }),
+  'the rest of a batch starts on a new member': crashInBatch({ crashAt: 90, joinAt: -350 }),
 
   'a job with retries starts although a lost voter may have run it': outage(async (it) => {
     await loseVoter(it, { retries: 1 });
