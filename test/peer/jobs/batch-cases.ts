@@ -104,6 +104,15 @@ export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
   'slow schedules keep their maxHold in a group that was sized for quick ones': () =>
     keepsMaxHold(schedules, (order) => (order > 5 ? 100 : 0)),
 
+  async 'a schedule starts even if a job in its group blocks beyond its maxHold'() {
+    const { world, a } = await meshOfThree({}, { isPaced: true });
+    const started: number[] = [];
+    const work: Work = (job) => world.stall(started.push(job) === 2 ? 600 : 0);
+    schedules(a, 10, work, { maxHold: 500 });
+    await world.advance(5_000);
+    deepStrictEqual(sorted(started), upTo(10));
+  },
+
   async 'a singleton call does not wait for all of an earlier batch'() {
     const { world, a } = await meshOfThree({}, { isPaced: true });
     const started: unknown[] = [];
