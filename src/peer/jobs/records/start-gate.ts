@@ -132,7 +132,7 @@ export class StartGate {
     // With as much work as waiting, a batch takes at most twice as long as its work.
     const fitting = Math.ceil(Math.max(waitMs, workMsMin) / this.#msPerRun);
     // A few quick runs say little about the others, and runs that have not started say nothing.
-    const grown = group.size * (group.starts > 0 ? 4 : 2);
+    const grown = group.size * (group.starts > 0 ? 8 : 2);
     const runs = this.#dequeue(Math.min(fitting, grown, groupMax));
     this.#open(runs);
     for (const admit of runs) admit();
