@@ -77,6 +77,24 @@ async function keepsMaxHold(start: StartBatch, workMs: (order: number) => number
   deepStrictEqual({ started: sorted(started), lost }, { started: upTo(30), lost: [] });
 }
 
+/** Takes slow jobs through the gate, and returns the most that were recorded but not started. */
+async function mostRecorded(world: World, gate: StartGate): Promise<number> {
+  let recorded = 0;
+  let recordedMax = 0;
+  const run = async (): Promise<void> => {
+    const ticket = gate.enter(0);
+    await ticket.admitted;
+    recordedMax = Math.max(recordedMax, ++recorded);
+    await null;
+    recorded -= 1;
+    ticket.start();
+    await null;
+    world.stall(30);
+  };
+  await world.run(Promise.all(upTo(10).map(run)), 1_000);
+  return recordedMax;
+}
+
 function casesOf(kind: string, start: StartBatch): Record<string, () => Promise<void>> {
   return {
     async [`a crash loses none of the slow ${kind} that have not started`]() {
@@ -136,21 +154,15 @@ export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
 
   async 'a job that blocks after its first await counts as slow'() {
     const world = new World();
+    deepStrictEqual(await mostRecorded(world, new StartGate(world.runtime('a'))), 1);
+  },
+
+  async 'a run that never starts does not enlarge the groups of a later batch'() {
+    const world = new World();
     const gate = new StartGate(world.runtime('a'));
-    let recorded = 0;
-    let recordedMax = 0;
-    const run = async (): Promise<void> => {
-      const ticket = gate.enter(0);
-      await ticket.admitted;
-      recordedMax = Math.max(recordedMax, ++recorded);
-      await null;
-      recorded -= 1;
-      ticket.start();
-      await null;
-      world.stall(30);
-    };
-    await world.run(Promise.all(upTo(10).map(run)));
-    deepStrictEqual(recordedMax, 1);
+    gate.enter(0);
+    await world.advance(60_000);
+    deepStrictEqual(await mostRecorded(world, gate), 1);
   },
 };
 

@@ -64,7 +64,8 @@ export class StartGate {
   enter(batch: number): Ticket {
     let admit: Admit = () => {};
     let admitted: Promise<void> | null = null;
-    if (this.#group === null) {
+    // A run may never start, and the long wait for it would make the next group too large.
+    if (this.#group === null || (this.#queues.size === 0 && this.#isOverdue(this.#group))) {
       this.#msPerRun = 0;
       this.#open([admit]);
     } else if (!this.#runtime.hasFakeTimers?.()) {
@@ -126,11 +127,10 @@ export class StartGate {
     this.#endMeasurement();
     const group = this.#group;
     if (group === null || this.#queues.size === 0) return;
-    const waitMs = this.#runtime.monotonic() - group.admittedAt - group.workMs;
-    if (group.pending.size > 0 && waitMs < waitMsMax) return this.#setAlarm(group);
+    if (group.pending.size > 0 && !this.#isOverdue(group)) return this.#setAlarm(group);
     if (group.starts > 0) this.#msPerRun = group.workMs / group.starts;
-    // With as much work as waiting, a batch takes at most twice as long as its work.
-    const fitting = Math.ceil(Math.max(waitMs, workMsMin) / this.#msPerRun);
+    // With as much work as waiting, a batch takes about twice as long as its work.
+    const fitting = Math.ceil(Math.max(this.#waitMsOf(group), workMsMin) / this.#msPerRun);
     // A few quick runs say little about the others, and runs that have not started say nothing.
     const grown = group.size * (group.starts > 0 ? 8 : 2);
     const runs = this.#dequeue(Math.min(fitting, grown, groupMax));
@@ -138,6 +138,14 @@ export class StartGate {
     for (const admit of runs) admit();
     // Notify the simulator that a promise has settled.
     this.#runtime.watcher?.onSent?.();
+  }
+
+  #waitMsOf({ admittedAt, workMs }: Group): number {
+    return this.#runtime.monotonic() - admittedAt - workMs;
+  }
+
+  #isOverdue(group: Group): boolean {
+    return this.#waitMsOf(group) >= waitMsMax;
   }
 
   #dequeue(countMax: number): Admit[] {
