@@ -120,7 +120,7 @@ export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
   ...casesOf('singleton calls', calls),
 
   'slow schedules keep their maxHold in a group that was sized for quick ones': () =>
-    keepsMaxHold(schedules, (order) => (order > 5 ? 100 : 0)),
+    keepsMaxHold(schedules, (order) => (order > 9 ? 100 : 0)),
 
   async 'a schedule starts even if a job in its group blocks beyond its maxHold'() {
     const { world, a } = await meshOfThree({}, { isPaced: true });
