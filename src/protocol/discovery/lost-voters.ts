@@ -53,6 +53,9 @@ type UnlinkedVoter =
 
 const always: UnknownPeriod = { cause: 'lost', from: -Infinity, until: Infinity };
 
+/** The causes, in the order in which they describe a combined period. */
+const causes = ['refused', 'lost', 'crashed'] as const;
+
 /** A silence this short before a link closes is part of the crash, and no sign of a partition. */
 const crashMs = 250;
 
@@ -218,7 +221,8 @@ export class LostVoters {
     if (hasRecords) return { state: 'unlinked', ...always, ...silence };
     const hasNewRecords = this.#getsWrites && silence.until <= silence.from;
     const until = hasNewRecords ? Math.min(wall, listeningAt + firstWriteMs) : wall;
-    return { state: 'unlinked', ...always, until: until + Math.max(0, leadMs) };
+    const cause = hasNewRecords && since > this.#resumedAt ? 'crashed' : 'lost';
+    return { state: 'unlinked', cause, from: -Infinity, until: until + Math.max(0, leadMs) };
   }
 
   /** An unresponsive address may hide a mesh that this peer has never reached. */
@@ -278,9 +282,10 @@ function endedBy(voter: UnlinkedVoter, at: number): Voter {
 
 /** Returns the shortest period that contains all of these. */
 function covering(periods: readonly UnknownPeriod[]): UnknownPeriod | null {
-  if (periods.length === 0) return null;
+  const cause = causes.find((each) => periods.some((period) => period.cause === each));
+  if (cause === undefined) return null;
   return {
-    cause: periods.some(({ cause }) => cause === 'refused') ? 'refused' : 'lost',
+    cause,
     from: Math.min(...periods.map(({ from }) => from)),
     until: Math.max(...periods.map(({ until }) => until)),
   };

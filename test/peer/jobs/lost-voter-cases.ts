@@ -296,8 +296,8 @@ function crashInBatch(batch: Batch): () => Promise<void> {
 
 const notLost: Cases = {
   'the rest of a batch starts if it begins with a crash': crashInBatch({
-    silentAt: -5,
-    crashAt: 5,
+    silentAt: -90,
+    crashAt: 90,
   }),
   'the rest of a batch starts after a crash in a quick job': crashInBatch({ crashAt: 90 }),
   'the rest of a batch starts after a crash in a blocking job': crashInBatch({
@@ -360,8 +360,10 @@ const notLost: Cases = {
   }),
 
   'a singleton call after a crash runs an earlier due time': outage(async (it) => {
-    const [, b] = await it.service.form('a', 'b');
+    await it.service.form('a');
     await it.at(10);
+    const b = await it.service.start('b');
+    await it.at(100);
     it.remove('a');
     await it.at(recoveryMs);
     await it.service.world.run(it.call(b));

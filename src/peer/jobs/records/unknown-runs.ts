@@ -16,6 +16,9 @@ export const unknownRunCauses: Readonly<Record<UnknownPeriod['cause'], string>> 
   lost:
     'the mesh lost its voters, for example to a network or host failure, and they may have run ' +
     'it without the knowledge of the remaining instances.',
+  crashed:
+    'the mesh lost its voters in a crash just after an instance had connected, and they may have ' +
+    'run it before that.',
 };
 
 /** Maximum number of periods to remember. Each bootstrap adds at most one. */
@@ -52,7 +55,8 @@ export class UnknownRuns {
   ): UnknownPeriod | undefined {
     const due = occurrence.kind === 'time' ? Number(occurrence.value) : -Infinity;
     const whenDue = start.wall - due < lateMsMax ? this.periodOf(due) : undefined;
-    return this.#periodAt(start.at) ?? whenDue;
+    // A program that calls its jobs in sequence must get through the rest after a crash.
+    return this.#periodAt(start.at) ?? (whenDue?.cause === 'crashed' ? undefined : whenDue);
   }
 
   /** Notes a peer that cannot link with this one, because its secret or version differs. */
