@@ -1,4 +1,4 @@
-/** Builds the warnings about job history that the voters may have lost. */
+/** Builds the warnings about job history that the voters or the disk may have lost. */
 
 import type { PeerWarning } from '../../api/events.ts';
 import { describeList } from '../../api/words.ts';
@@ -18,4 +18,9 @@ export function forgottenWarning(voters: readonly string[]): PeerWarning {
     'scheduled run or runOnce call may be repeated. To reduce this risk, use three or more ' +
     'voters, and restart them one at a time.';
   return { type: 'records', message };
+}
+
+export function slowDiskError(): Error {
+  const message = 'the disk did not respond in time, so the job continued without waiting for it';
+  return Object.assign(new Error(message), { code: 'ETIMEDOUT' });
 }

@@ -7,9 +7,9 @@ import type { HeldLock } from '../../locks/held-lock.ts';
 import { wait } from '../../runtime/wait.ts';
 import type { LastRun } from '../records/last-run.ts';
 import { isWritable } from '../records/record-access.ts';
+import { slowDiskError } from '../records/record-warnings.ts';
 import { isSameAttempt, mayRepeat, supersedes } from './next-step.ts';
 import type { RunLog, SavedRuns } from './saved-runs.ts';
-import { slowDiskError } from './schedule-warnings.ts';
 import type { ScheduleContext, ScheduledJob } from './scheduled-job.ts';
 
 /** Maximum wait for one read or save. */

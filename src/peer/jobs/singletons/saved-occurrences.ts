@@ -8,8 +8,7 @@ import { codeOf } from '../../api/thrown-values.ts';
 import type { PeerContext } from '../../driver/peer-context.ts';
 import { type Directory, occurrencesName as subdirectory } from '../../runtime/runtime.ts';
 import { wait } from '../../runtime/wait.ts';
-import { removedAfterMs } from '../schedules/saved-runs.ts';
-import { slowDiskError } from '../schedules/schedule-warnings.ts';
+import { slowDiskError } from '../records/record-warnings.ts';
 import type { Job, JobCall } from './job-call.ts';
 import { dayMs } from './job-record.ts';
 import { diskWarning } from './job-warnings.ts';
@@ -22,6 +21,9 @@ import {
   parseFileName,
   shardOf,
 } from './saved-occurrence-format.ts';
+
+/** No limit of the mesh applies to the files, so they must expire. */
+const keepMsMax = 35 * dayMs;
 
 /** Maximum wait for one read or save. */
 const waitMsMax = 1_000;
@@ -95,8 +97,7 @@ export class SavedOccurrences {
       origin: mesh.state.origin,
       token,
       savedAt: Math.floor(runtime.wall()),
-      // No limit of the mesh applies to the files, so they must expire.
-      keepMs: Math.min(rememberMs, removedAfterMs),
+      keepMs: Math.min(rememberMs, keepMsMax),
     };
     const file = `${subdirectory}/${fileNameOf(shardOf(call, saved.key), saved)}`;
     this.#unstarted.set(call, { file, line: formatLine({ ...saved, keepMs: 0 }) });
