@@ -56,7 +56,7 @@ const always: UnknownPeriod = { cause: 'lost', from: -Infinity, until: Infinity 
 /** The causes, in the order in which they describe a combined period. */
 const causes = ['refused', 'lost', 'crashed'] as const;
 
-/** A silence this short before a link closes is part of the crash, and no sign of a partition. */
+/** A silence this short before a new link closes is part of the crash, not of a partition. */
 const crashMs = 250;
 
 /** A voter's first messages follow a due time so closely that its clock's lead needs a margin. */
@@ -217,9 +217,9 @@ export class LostVoters {
     }
     // A voter sends a record before it starts the run, so only a silence can hide a new one. It
     // starts its runs by its own clock.
-    const silence = { from: heardAt + leadMs + leadErrorMs, until: wall + leadMs - crashMs };
+    const silence = { from: heardAt + leadMs + leadErrorMs, until: wall + leadMs };
     if (hasRecords) return { state: 'unlinked', ...always, ...silence };
-    const hasNewRecords = this.#getsWrites && silence.until <= silence.from;
+    const hasNewRecords = this.#getsWrites && silence.until - silence.from <= crashMs;
     const until = hasNewRecords ? Math.min(wall, listeningAt + firstWriteMs) : wall;
     const cause = hasNewRecords && since > this.#resumedAt ? 'crashed' : 'lost';
     return { state: 'unlinked', cause, from: -Infinity, until: until + Math.max(0, leadMs) };

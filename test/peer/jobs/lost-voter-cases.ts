@@ -199,6 +199,15 @@ const notRepeated: Cases = {
   'a run is reported if a silent voter with a fast clock crashes': silentVoter(3_000),
   'a run is reported if a silent voter with a slow clock crashes': silentVoter(-3_000),
 
+  'a run is reported if a crash at its start loses the record': outage(async (it) => {
+    await it.form('ab');
+    await it.at(-90);
+    it.network.silence('a', 'b');
+    await it.at(1);
+    it.crashUnheard();
+    await it.expect('a', 'b');
+  }),
+
   'a run is reported by a member whose three voters crash': outage(async (it) => {
     const [a, , c] = await it.service.form('a', 'b', 'c', 'd');
     ok(!votersOf(c).includes(c.id));
@@ -272,21 +281,20 @@ interface Batch {
   readonly leadMs?: number;
   /** When the member starts. */
   readonly joinAt?: number;
-  /** When the voter falls silent and crashes, by its own clock. */
-  readonly silentAt?: number;
+  /** When the voter crashes, by its own clock. It is silent from 100 ms after the due time. */
   readonly crashAt: number;
 }
 
 /** The voter starts one job of a batch, and crashes while the other waits for its lock. */
 function crashInBatch(batch: Batch): () => Promise<void> {
-  const { crashAt, joinAt = -20_000, leadMs = 0, silentAt = Math.min(crashAt, 100) } = batch;
+  const { crashAt, joinAt = -20_000, leadMs = 0 } = batch;
   return outage(async (it) => {
     const a = await it.startVoter(leadMs);
     await it.service.world.run(a.acquire('job'), lease);
     a.schedule('first', '1 0 * * *', () => {}, { timezone: 'UTC' });
     await it.at(joinAt);
     it.scheduleOn(await it.service.start('b'));
-    await it.at(silentAt - leadMs);
+    await it.at(Math.min(crashAt, 100) - leadMs);
     it.network.silence('a', 'b');
     await it.at(crashAt - leadMs);
     it.crashUnheard();
@@ -295,10 +303,6 @@ function crashInBatch(batch: Batch): () => Promise<void> {
 }
 
 const notLost: Cases = {
-  'the rest of a batch starts if it begins with a crash': crashInBatch({
-    silentAt: -90,
-    crashAt: 90,
-  }),
   'the rest of a batch starts after a crash in a quick job': crashInBatch({ crashAt: 90 }),
   'the rest of a batch starts after a crash in a blocking job': crashInBatch({
     crashAt: lease / 2,
