@@ -7,7 +7,7 @@ import { type Clock, callCatching } from '../world/run-context.ts';
 import type { Actor } from '../world/schedule.ts';
 import type { Address, Tcp } from '../world/tcp.ts';
 import type { TcpEnd } from '../world/tcp-end.ts';
-import { guardWith, isCallable, type Patch, patch } from './patch.ts';
+import { guardWith, isCallable, type Patch, patch, patchOwn, unpatch } from './patch.ts';
 import { VirtualSocket } from './virtual-socket.ts';
 import { VirtualTimer } from './virtual-timers.ts';
 
@@ -22,6 +22,9 @@ export interface Caller {
 const servers = new WeakMap<Server, VirtualServer>();
 
 const replacedMembers = ['address', 'getConnections', 'listening', 'ref', 'unref'];
+
+/** An HTTP server's methods whose order of closing depends on real time and memory addresses. */
+const closingMethods = ['closeAllConnections', 'closeIdleConnections'];
 
 /** Guards the prototype, because an HTTP server calls `net.Server.prototype.close` directly. */
 export function patchServerClose(): Patch {
@@ -42,7 +45,9 @@ export class VirtualServer {
   readonly #caller: Caller;
   #listener: ReturnType<Tcp['listen']> = null;
   #unwatchSignal: (() => void) | null = null;
-  #connections = 0;
+  /** The open connections, in the order of their arrival. */
+  readonly #sockets = new Set<Socket>();
+  #patches: readonly Patch[] = [];
   #hasRef = false;
 
   constructor(server: Server, caller: Caller) {
@@ -69,12 +74,17 @@ export class VirtualServer {
     Object.assign(server, {
       address: () => this.#listener && { address: '127.0.0.1', family: 'IPv4', port },
       getConnections: (callback: () => void) => {
-        process.nextTick(callback, null, this.#connections);
+        process.nextTick(callback, null, this.#sockets.size);
         return server;
       },
       ref: () => this.#setRef(this.#listener !== null),
       unref: () => this.#setRef(false),
     }).ref();
+    this.#patches = closingMethods.flatMap((name) => {
+      const method = Reflect.get(server, name);
+      if (!isCallable(method)) return [];
+      return patchOwn(server, name, () => this.#destroyInOrder(() => method.call(server)));
+    });
     const get = (): boolean => this.#listener !== null;
     Object.defineProperty(server, 'listening', { get, configurable: true });
     tcp.cleanups.add(() => {
@@ -107,16 +117,29 @@ export class VirtualServer {
       if (method) tcp.report(end, `${method} ${address.host}:${address.port}${path}`, madeAtUs);
       virtual.receive(segment);
     };
-    this.#connections += 1;
+    this.#sockets.add(socket);
     socket.once('close', () => {
-      this.#connections -= 1;
+      this.#sockets.delete(socket);
       this.#emitCloseIfDrained();
     });
     server.emit('connection', Object.assign(socket, { server }));
   }
 
+  /** Lets `choose` select the connections by destroying them, and then destroys them in order. */
+  #destroyInOrder(choose: () => void): void {
+    const sockets = [...this.#sockets];
+    const chosen = new Set<Socket>();
+    const patches = sockets.map((socket) => patchOwn(socket, 'destroy', () => chosen.add(socket)));
+    try {
+      choose();
+    } finally {
+      unpatch(patches);
+    }
+    for (const socket of sockets) if (chosen.has(socket)) socket.destroy();
+  }
+
   #emitCloseIfDrained(): void {
-    if (this.#listener !== null || this.#connections > 0) return;
+    if (this.#listener !== null || this.#sockets.size > 0) return;
     new VirtualTimer(this.#caller.clock, 0, () => {
       this.#detach();
       this.#server.emit('close');
@@ -127,6 +150,7 @@ export class VirtualServer {
   #detach(): void {
     if (servers.get(this.#server) !== this) return;
     servers.delete(this.#server);
+    unpatch(this.#patches);
     for (const name of replacedMembers) Reflect.deleteProperty(this.#server, name);
   }
 
