@@ -10,11 +10,14 @@ import type { LockInfo, LocksSnapshot, QueryOptions, QueryScope } from '../api/w
 import type { PeerContext } from '../driver/peer-context.ts';
 import { lockName, nameOf, optionsOf, throwInvalid } from '../options/checks.ts';
 import { Waiters } from '../runtime/wait.ts';
+import type { Call } from './call.ts';
 import type { Calls } from './calls.ts';
+import type { Grant } from './held-lock.ts';
+import { NameIndex } from './name-index.ts';
 
 /** A query that is waiting for the voters' replies. Later callers wait for the next query. */
 interface PendingQuery {
-  readonly id: LookNumber;
+  readonly name: string | null;
   readonly callers: Waiters<Looked>;
   readonly next: Waiters<Looked>;
 }
@@ -24,11 +27,16 @@ export class Queries {
   readonly #calls: Calls;
   /** Pending queries by name (`null` for all names). One per name, because replies are large. */
   readonly #pending = new Map<string | null, PendingQuery>();
+  readonly #pendingById = new Map<LookNumber, PendingQuery>();
+  readonly #held: NameIndex<Grant>;
+  readonly #waiting: NameIndex<Call>;
   #lastId = 0;
 
   constructor(context: PeerContext, calls: Calls) {
     this.#context = context;
     this.#calls = calls;
+    this.#held = new NameIndex(calls.grants.held, (grant) => grant.resources);
+    this.#waiting = new NameIndex(calls.waiting, (call, id) => call.resourcesOf(id));
   }
 
   async query(options: QueryOptions | undefined): Promise<LocksSnapshot> {
@@ -46,22 +54,22 @@ export class Queries {
   }
 
   onReply(reply: Looked): void {
-    for (const [name, { id, callers, next }] of this.#pending) {
-      if (id !== reply.look) continue;
-      this.#pending.delete(name);
-      // Without a mesh, there are no voters to list in `unanswered`. The peer lists itself, because
-      // an empty list would mean that the result is complete.
-      const { mesh, options } = this.#context;
-      const unanswered = mesh.bootstrapOrigin === 0 ? [options.id] : reply.unanswered;
-      callers.resolve({ ...reply, unanswered });
-      if (next.size > 0) this.#ask(name, next);
-      return;
-    }
+    const pending = this.#pendingById.get(reply.look);
+    if (pending === undefined) return;
+    const { callers, name, next } = pending;
+    this.#pendingById.delete(reply.look);
+    this.#pending.delete(name);
+    // Without a mesh, there are no voters to list in `unanswered`. The peer lists itself, because
+    // an empty list would mean that the result is complete.
+    const { mesh, options } = this.#context;
+    const unanswered = mesh.bootstrapOrigin === 0 ? [options.id] : reply.unanswered;
+    callers.resolve({ ...reply, unanswered });
+    if (next.size > 0) this.#ask(name, next);
   }
 
   /** Resubmits the pending queries to the new core. */
   onRestarted(): void {
-    for (const [name, { id }] of [...this.#pending]) {
+    for (const [id, { name }] of [...this.#pendingById]) {
       this.#context.core.driver.tell({ type: 'look', look: id, name });
     }
   }
@@ -69,6 +77,7 @@ export class Queries {
   close(error: unknown): void {
     const all = [...this.#pending.values()];
     this.#pending.clear();
+    this.#pendingById.clear();
     for (const { callers, next } of all) {
       callers.reject(error);
       next.reject(error);
@@ -86,7 +95,9 @@ export class Queries {
   #ask(name: string | null, callers: Waiters<Looked>): void {
     this.#lastId += 1;
     const id = lookNumber(this.#lastId);
-    this.#pending.set(name, { id, callers, next: new Waiters() });
+    const pending: PendingQuery = { name, callers, next: new Waiters() };
+    this.#pending.set(name, pending);
+    this.#pendingById.set(id, pending);
     this.#context.core.driver.tell({ type: 'look', look: id, name });
   }
 
@@ -96,12 +107,12 @@ export class Queries {
       return onlyName === null || name === onlyName;
     };
     return {
-      held: [...this.#calls.grants.held.values()].flatMap(({ resources, acquiredAt, token }) =>
+      held: [...this.#held.entries(onlyName)].flatMap(([, { resources, acquiredAt, token }]) =>
         resources.filter(matches).map((resource): LockInfo => {
           return { ...resource, clientId, since: acquiredAt, token };
         }),
       ),
-      pending: [...this.#calls.waiting].flatMap(([id, call]) => {
+      pending: [...this.#waiting.entries(onlyName)].flatMap(([id, call]) => {
         const resources = call.resourcesOf(id).filter(matches);
         const since = call.since ?? 0;
         return resources.map((resource): LockInfo => ({ ...resource, clientId, since }));

@@ -23,9 +23,16 @@ interface Slot<Key, Value> {
   next: Slot<Key, Value> | null;
 }
 
+/** Is told of each key that a table gains or loses, but not of a replaced value. */
+export interface TableWatcher<Key, Value> {
+  onAdded(key: Key, value: Value): void;
+  onDeleted(key: Key, value: Value): void;
+}
+
 const leastBuckets = 16;
 
 export class Table<Key extends number | string, Value> {
+  watcher: TableWatcher<Key, Value> | null = null;
   #buckets: (Slot<Key, Value> | null)[] = emptyBuckets(leastBuckets);
   #first: Slot<Key, Value> | null = null;
   #last: Slot<Key, Value> | null = null;
@@ -60,6 +67,7 @@ export class Table<Key extends number | string, Value> {
     else previous.next = slot;
     this.#last = slot;
     this.#size += 1;
+    this.watcher?.onAdded(key, value);
   }
 
   /** @returns the deleted value */
@@ -85,6 +93,7 @@ export class Table<Key extends number | string, Value> {
     slot.previous = null;
     slot.next = null;
     this.#size -= 1;
+    this.watcher?.onDeleted(key, slot.value);
     return slot.value;
   }
 
