@@ -4,6 +4,7 @@
  * connection, and all peers agree on which voters are voting.
  */
 
+import { peerParts } from '../../peer/peer-parts.ts';
 import type { PeerId } from '../../protocol/model/ids.ts';
 import type { CoreView } from '../model/core-view.ts';
 import type { MeshModel } from '../model/mesh-model.ts';
@@ -32,8 +33,9 @@ export class AtRest extends Checker {
       const core = this.model.currentCores.get(host);
       if (!host.isUp || core === undefined) continue;
       cores.push(core);
-      this.#checkSizes(core);
       this.#checkProcess(host);
+      expireStandaloneCache(core);
+      this.#checkSizes(core);
     }
     this.#checkLinks(cores);
   }
@@ -121,4 +123,10 @@ export class AtRest extends Checker {
     const leftAtMs = this.#unresponsiveAt.get(core)?.get(other.core.peer);
     return leftAtMs !== undefined && this.model.world.nowMs - leftAtMs < core.mesh.leaseMs / 4;
   }
+}
+
+/** A standalone peer sets no timer for its cached locks, which expire only at its next input. */
+function expireStandaloneCache({ host: { peer }, mesh }: CoreView): void {
+  if (peer === null || mesh.voters.length > 1 || mesh.configuration.members) return;
+  peerParts.get(peer)?.core.driver.tell({ type: 'wake' });
 }
