@@ -24,6 +24,11 @@ interface PendingTimer {
   readonly callback: () => void;
 }
 
+const pacing = {
+  hasFakeTimers: () => false,
+  afterMicrotasks: (callback: () => void) => queueMicrotask(() => process.nextTick(callback)),
+};
+
 /** Settings for the simulated host of one peer. */
 export interface Place {
   readonly storage?: Storage | null;
@@ -70,7 +75,7 @@ export class World {
       isObservable: place.isObservable ?? false,
       hasUniqueIds: place.hasUniqueIds,
       ...(place.versions && { versions: place.versions }),
-      ...(place.isPaced && { hasFakeTimers: () => false }),
+      ...(place.isPaced && pacing),
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,
       random: () => this.random.next() / 0x1_0000_0000,

@@ -9,7 +9,6 @@
 
 import { Table } from '../../protocol/collections/table.ts';
 import { OverloadedError } from '../api/errors.ts';
-import { isMaxHoldExpiry } from '../locks/failures.ts';
 import type { HeldLock } from '../locks/held-lock.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { wait } from '../runtime/wait.ts';
@@ -69,7 +68,7 @@ export class Callers {
       await lead();
     } catch (error) {
       // Followers would get the same mesh error. Errors from the work or options are not shared.
-      if (call.lock === null && !signal?.aborted && !isMaxHoldExpiry(error)) {
+      if (call.lock === null && !signal?.aborted) {
         // A call without `keep` needs no room for its result.
         const needsRoom = error instanceof OverloadedError && call.keepMs > 0;
         for (const { call: other, reject } of [...line.followers.values()])

@@ -12,11 +12,12 @@ import { throwInvalid } from '../options/checks.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
 import { isCausedByAbort } from './abort-reasons.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
+import { callWithin } from './callback-limit.ts';
 import { reentrantError } from './failures.ts';
 import { type Grant, HeldLock, type LockEnd } from './held-lock.ts';
 import { throwIfLazy } from './lazy-results.ts';
 import { type ClaimRequest, slotsRequestOf } from './lock-request.ts';
-import { type TurnPacer, throwIfCanceled } from './turn-pacer.ts';
+import type { TurnPacer } from './turn-pacer.ts';
 
 /** Maximum call sites captured per second. Each adds about a quarter to the cost of a lock. */
 const sampledMax = 1_000;
@@ -30,12 +31,14 @@ export interface RunOptions {
    * stolen, and may return any value.
    */
   readonly isWebLock?: boolean;
+  /** The callback's time limit. The lock's claim must have none. */
+  readonly maxHoldMs?: number;
   /** Called when the callback has settled, even after a loss. It may release the lock. */
   readonly onSettled?: (outcome: 'succeeded' | 'failed') => void;
 }
 
 /** The call that a callback belongs to. */
-export interface RunCall extends RunOptions {
+export interface RunCall extends Pick<RunOptions, 'isWebLock'> {
   readonly claim: ClaimRequest;
   readonly callSite: CallSite | null;
 }
@@ -67,12 +70,13 @@ export class CallbackScope {
     callback: (lock: Lock) => T,
     call: RunCall,
   ): Promise<Awaited<T>> {
-    lock.grant.callSite = call.callSite;
+    const { callSite, claim, isWebLock = false } = call;
+    lock.grant.callSite = callSite;
     try {
       // Earlier callbacks of the batch may have used up the turn since the grant (rule 6.11).
       return await this.#turns.run(lock.grant.batch, () => {
-        throwIfCanceled(call.claim.signal);
-        return this.run(lock, callback, call);
+        claim.signal?.throwIfAborted();
+        return this.run(lock, callback, { isWebLock, maxHoldMs: claim.maxHoldMs });
       });
     } finally {
       lock.grant.callSite = null;
@@ -106,7 +110,9 @@ export class CallbackScope {
       lock.grant.endIfExpired();
       const isStolen = end instanceof LockStolenError && this.#context.lifecycle.state === 'open';
       if (end !== undefined && !(isStolen && options?.isWebLock)) return;
-      this.work(lock, () => callback(lock), options).then(onSuccess, onFailure);
+      const maxHoldMs = options?.maxHoldMs ?? Infinity;
+      const start = () => callWithin(lock.grant, maxHoldMs, () => callback(lock));
+      this.work(lock, start, options).then(onSuccess, onFailure);
     });
   }
 

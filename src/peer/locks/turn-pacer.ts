@@ -4,28 +4,30 @@
  * run in one turn.
  *
  * A short turn changes nothing. Once a turn is used up, the remaining callers are queued, and
- * continue in slices of later turns. Each *batch*, which is all the calls made in one turn, has its
- * own queue. A batch thus keeps its order, and other calls do not hold their locks behind it.
+ * continue in slices of later turns. Each *batch*, which is all the calls made by one event, has
+ * its own queue. A batch thus keeps its order, and other calls do not hold their locks behind it.
  */
 
-import { AsyncResource } from 'node:async_hooks';
 import { Table } from '../../protocol/collections/table.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
 /** Time after a turn's first caller at which the turn admits no more. */
 const turnMsMax = 50;
 
-type Queue = Table<number, () => void>;
+/** Maximum number of callers in a slice. */
+const stepsMax = 1_000;
+
+/** The number of an event, or the name of a semaphore, whose calls keep their order. */
+export type Batch = number | string;
 
 export class TurnPacer {
   readonly #runtime: Runtime;
   /** The queue of each batch that has one, in the order in which they continue. */
-  readonly #queues = new Table<number, Queue>();
+  readonly #queues = new Table<Batch, Table<number, () => void>>();
+  #queuedCount = 0;
   #lastId = 0;
   #batch = 0;
-  /** The batch that went last. It also goes last in the next slice. */
-  #lastContinued = 0;
-  #isTurnOpen = false;
+  #isBatchOpen = false;
   #isSliceScheduled = false;
   /** When this turn stops admitting callers; `null` until it has admitted one. */
   #deadline: number | null = null;
@@ -36,73 +38,51 @@ export class TurnPacer {
 
   /** Returns the batch of a call that is being made now. */
   joinBatch(): number {
-    this.#openTurn();
+    if (!this.#isBatchOpen) this.#runtime.afterMicrotasks?.(this.#endBatch);
+    this.#isBatchOpen = true;
     return this.#batch;
   }
 
   /** Resolves when the caller may continue. Returns `null` if it may continue now. */
-  admit(batch: number = this.joinBatch()): Promise<void> | null {
-    return this.admits(batch) ? null : this.defer(batch, () => {});
+  admit(batch: Batch = this.joinBatch()): Promise<void> | null {
+    if (this.#admits(batch)) return null;
+    const queue = this.#queues.get(batch) ?? new Table();
+    if (queue.size === 0) this.#queues.set(batch, queue);
+    this.#queuedCount += 1;
+    this.#scheduleSlice();
+    return new Promise((resolve) => queue.set(++this.#lastId, resolve));
   }
 
   /** Calls `start` now if the turn has time left, and otherwise in a later turn. */
-  run<T>(batch: number, start: () => T): T | Promise<Awaited<T>> {
-    return this.admits(batch) ? start() : this.defer(batch, start);
-  }
-
-  /** Returns whether a caller may continue now. If not, it must use `defer`. */
-  admits(batch: number): boolean {
-    const runtime = this.#runtime;
-    if (runtime.hasFakeTimers === undefined) return true;
-    if (this.#queues.size > 0 && this.#queues.has(batch)) return false;
-    const now = runtime.monotonic();
-    if (this.#deadline !== null) {
-      if (now < this.#deadline) return true;
-      // A test that advances fake timers expects its callbacks to have started.
-      if (!runtime.hasFakeTimers()) return false;
-    }
-    this.#deadline = now + turnMsMax;
-    this.#openTurn();
-    return true;
-  }
-
-  /**
-   * Calls `start` in a later turn, in the caller's async context. A slice calls it directly, rather
-   * than resolving a promise, so that the clock shows its work before the next caller starts.
-   */
-  defer<T>(batch: number, start: () => T): Promise<Awaited<T>> {
-    const queue = this.#queues.get(batch) ?? new Table();
-    if (queue.size === 0) this.#queues.set(batch, queue);
-    this.#scheduleSlice();
-    const context = new AsyncResource('lockmesh');
-    return new Promise((resolve, reject) => {
-      queue.set(++this.#lastId, () => {
-        try {
-          resolve(context.runInAsyncScope(start) as Awaited<T>);
-        } catch (error) {
-          reject(error);
-        }
-      });
-    });
+  run<T>(batch: Batch, start: () => T): T | Promise<T> {
+    const turn = this.admit(batch);
+    return turn === null ? start() : turn.then(start);
   }
 
   /** Continues all queued callers now. A closing peer's locks have ended, so their calls reject. */
   flush(): void {
-    for (const [batch, queue] of [...this.#queues]) this.#continue(batch, queue, Infinity);
-    // A caller may retry in a loop, which must still yield.
-    if (this.#deadline === Infinity) this.#deadline = this.#runtime.monotonic() + turnMsMax;
+    while (this.#queuedCount > 0) this.#continueNext();
   }
 
-  #openTurn(): void {
-    if (this.#isTurnOpen || this.#runtime.hasFakeTimers === undefined) return;
-    this.#isTurnOpen = true;
-    this.#runtime.endOfTurn(this.#onTurnEnd);
+  #admits(batch: Batch): boolean {
+    const runtime = this.#runtime;
+    if (runtime.hasFakeTimers === undefined) return true;
+    if (this.#queuedCount > 0 && this.#queues.has(batch)) return false;
+    const now = runtime.monotonic();
+    // A test that advances fake timers expects its callbacks to have started.
+    if (this.#deadline !== null) return now < this.#deadline || runtime.hasFakeTimers();
+    this.#deadline = now + turnMsMax;
+    runtime.endOfTurn(this.#endTurn);
+    return true;
   }
 
-  readonly #onTurnEnd = (): void => {
-    this.#isTurnOpen = false;
-    this.#deadline = null;
+  readonly #endBatch = (): void => {
+    this.#isBatchOpen = false;
     this.#batch += 1;
+  };
+
+  readonly #endTurn = (): void => {
+    this.#deadline = null;
   };
 
   /** Skips one turn, so that timers, sockets and the peer's own frames come first. */
@@ -113,49 +93,34 @@ export class TurnPacer {
   }
 
   /**
-   * Gives each batch a step in the next turn. The callers' microtasks run between the steps, so a
-   * quick callback has released its lock before a slow batch continues.
+   * Gives each caller its own step in the next turn. Microtasks run between the steps, so the clock
+   * shows a caller's work, and a quick callback has finished, before the next one starts.
    */
   #planSlice(): void {
-    const last = this.#queues.delete(this.#lastContinued);
-    if (last !== undefined) this.#queues.set(this.#lastContinued, last);
+    const runtime = this.#runtime;
     let deadline: number | undefined;
-    for (const [batch, queue] of this.#queues) {
-      this.#runtime.endOfTurn(() => {
-        deadline ??= this.#runtime.monotonic() + turnMsMax;
-        this.#continue(batch, queue, deadline);
-      });
-    }
-    this.#runtime.endOfTurn(() => this.#endSlice());
+    const step = (): void => {
+      const now = runtime.monotonic();
+      deadline ??= now + turnMsMax;
+      this.#deadline = deadline;
+      if (now < deadline) this.#continueNext();
+    };
+    for (let left = Math.min(this.#queuedCount, stepsMax); left > 0; left--)
+      runtime.endOfTurn(step);
+    runtime.endOfTurn(() => {
+      this.#endTurn();
+      this.#isSliceScheduled = false;
+      if (this.#queuedCount > 0) this.#scheduleSlice();
+    });
   }
 
-  #continue(batch: number, queue: Queue, deadline: number): void {
-    this.#deadline = deadline;
-    while (queue.size > 0 && this.#runtime.monotonic() < deadline) {
-      const start = queue.delete(queue.firstKey() ?? 0);
-      if (queue.size === 0) this.#queues.delete(batch);
-      this.#lastContinued = batch;
-      start?.();
-    }
+  /** Continues the first caller of the first batch, and moves that batch to the back. */
+  #continueNext(): void {
+    const batch = this.#queues.firstKey() ?? 0;
+    const queue = this.#queues.delete(batch);
+    if (queue === undefined) return;
+    queue.delete(queue.firstKey() ?? 0)?.();
+    this.#queuedCount -= 1;
+    if (queue.size > 0) this.#queues.set(batch, queue);
   }
-
-  /** Gives the calls that follow a slice their own batch and their own time. */
-  #endSlice(): void {
-    this.#deadline = null;
-    this.#batch += 1;
-    this.#isSliceScheduled = false;
-    if (this.#queues.size > 0) this.#scheduleSlice();
-  }
-}
-
-/**
- * Returns whether a caller has canceled its call while it was queued. Like the `timeout` option,
- * `AbortSignal.timeout()` limits only the wait for the lock, which is over by then.
- */
-export function isCanceled(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true && signal.reason?.name !== 'TimeoutError';
-}
-
-export function throwIfCanceled(signal: AbortSignal | undefined): void {
-  if (isCanceled(signal)) throw signal?.reason;
 }

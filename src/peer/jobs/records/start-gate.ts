@@ -41,8 +41,6 @@ interface Group {
 }
 
 export class StartGate {
-  /** Number of runs that have started on this peer. */
-  startCount = 0;
   readonly #runtime: Runtime;
   readonly #alarm: Alarm;
   /** The waiting runs of each batch. Batches alternate, so that none holds up the others. */
@@ -96,7 +94,6 @@ export class StartGate {
 
   /** Counts the rest of the turn as work, because a job may block only after its first `await`. */
   #measure(): void {
-    this.startCount += 1;
     if (this.#group === null) return;
     this.#group.starts += 1;
     if (this.#workingSince !== null) return;

@@ -8,8 +8,8 @@ import type { Runtime, Timer } from '../../runtime/runtime.ts';
 
 /**
  * The stages in priority order, which is the reverse of the order in which a job passes them. A job
- * that holds its lock thus spends little of its `maxHold` in a queue. Flushes come last, because
- * no job waits for them.
+ * that holds its lock thus spends little time in a queue. Flushes come last, because no job waits
+ * for them.
  */
 const stages = ['work', 'read', 'claim', 'flush'] as const;
 
@@ -59,7 +59,7 @@ export class JobPacer {
     });
   }
 
-  /** Counts a read or save, so that jobs wait for a slow disk before their `maxHold` starts. */
+  /** Counts a read or save, so that jobs wait for a slow disk before they take their locks. */
   async onDisk<T>(task: Promise<T>): Promise<T> {
     if (++this.#diskTasks === diskTasks.max) this.#isDiskBusy = true;
     try {

@@ -141,14 +141,13 @@ export class RunFile {
   }
 
   /**
-   * Starts a task, and waits for a second or a quarter of `maxHold`. Returns immediately if a task
-   * is in progress, because the job has already given up waiting for that one.
+   * Starts a task, and waits for up to a second. Returns immediately if a task is in progress,
+   * because the job has already given up waiting for that one.
    */
   async #runBriefly(first?: () => Promise<unknown>): Promise<void> {
     if (this.#task !== null) return;
     const task = this.#start(first);
-    const ms = Math.min(waitMsMax, this.#job.maxHoldMs / 4) / ticksMax;
-    const tick = { runtime: this.#context.runtime, ms };
+    const tick = { runtime: this.#context.runtime, ms: waitMsMax / ticksMax };
     for (let ticks = 0; ticks < ticksMax; ticks++) {
       if (await wait<boolean>(tick, (resolve) => void task.then(() => resolve(true)))) return;
     }

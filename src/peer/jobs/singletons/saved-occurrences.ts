@@ -103,9 +103,7 @@ export class SavedOccurrences {
     this.#unstarted.set(call, { file, line: formatLine({ ...saved, keepMs: 0 }) });
     const saving = this.#inOrder(job, this.#append(file, formatLine(saved)));
     this.#sweep().catch(ignore);
-    // The run's lock is already held, so a slow disk must not use up `maxHold`.
-    const ms = (job.maxHoldMs ?? Infinity) / 4;
-    await (ms < waitMsMax ? wait<void>({ runtime, ms }, (end) => void saving.then(end)) : saving);
+    await saving;
   }
 
   /** Makes the call's save final. */
