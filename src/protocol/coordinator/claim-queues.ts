@@ -142,15 +142,26 @@ export function hasConflictingWaiter(held: Claim): boolean {
   return false;
 }
 
-/** Checks whether a conflicting claim is waiting ahead. `counts` optionally filters the waiters. */
-export function hasWaiterAhead(claim: Claim, counts?: (waiter: Claim) => boolean): boolean {
+/** Checks whether a conflicting claim is waiting ahead. */
+export function hasWaiterAhead(claim: Claim): boolean {
   for (let place = claim.place; place !== null; place = place.sibling) {
-    let other = queueOf(place).firstUnrankedConflicting(place);
-    for (; other !== null && isAhead(other.item, claim); other = nextConflicting(other, place)) {
-      if (counts === undefined || counts(other.item)) return true;
-    }
+    const first = queueOf(place).firstUnrankedConflicting(place);
+    if (first !== null && isAhead(first.item, claim)) return true;
   }
   return false;
+}
+
+/** Returns the nearest conflicting waiter ahead that `counts`, on any of the claim's names. */
+export function lastWaiterAhead(
+  claim: Claim,
+  counts: (waiter: Claim) => boolean,
+): Claim | undefined {
+  for (let place = claim.place; place !== null; place = place.sibling) {
+    for (let other = place.previous; other && isWaiting(other.item); other = other.previous) {
+      if ((place.isExclusive || other.isExclusive) && counts(other.item)) return other.item;
+    }
+  }
+  return undefined;
 }
 
 /** Returns the claims that may become first among the waiters when `claim` stops waiting. */
@@ -168,11 +179,14 @@ export function nextInLine(claim: Claim): readonly Claim[] {
   return found ?? none;
 }
 
-/** Returns all claims behind `claim` on any of its names, in reverse queue order. */
-export function behindFromLast(claim: Claim): readonly Claim[] {
+/** Returns the non-stealing claims behind `claim` that ask for votes, in reverse queue order. */
+export function askingBehindFromLast(claim: Claim): readonly Claim[] {
   const found = new Set<Claim>();
   for (let place = claim.place; place !== null; place = place.sibling) {
-    for (let other = place.next; other !== null; other = other.next) found.add(other.item);
+    for (let other = place.next; other !== null; other = other.next) {
+      const { request, state } = other.item;
+      if (state === 'asking' && request.patience !== 'steal') found.add(other.item);
+    }
   }
   return [...found].sort(inQueueOrder).reverse();
 }
