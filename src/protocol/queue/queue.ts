@@ -7,7 +7,7 @@
  *     first ─▶ … ─▶ last ranked ─▶ … ─▶ last    all places
  *                └────────▶ …                   the exclusive places
  *
- * Only `add` searches. Every other change takes constant time.
+ * Only `add` and `exclusiveAhead` search. Every other operation takes constant time.
  */
 
 import { assert } from '../model/assert.ts';
@@ -60,6 +60,11 @@ export class Queue<Item> {
   first: Place<Item> | null = null;
   last: Place<Item> | null = null;
   firstExclusive: Place<Item> | null = null;
+  /**
+   * At a voter: the last exclusive place that is known neither to be held nor to wait for a holder
+   * (see holder-search.ts). If it leaves the exclusive list, its predecessor takes over.
+   */
+  lastClear: Place<Item> | null = null;
   readonly #isAhead: (one: Item, other: Item) => boolean;
   #lastExclusive: Place<Item> | null = null;
   #lastRanked: Place<Item> | null = null;
@@ -70,7 +75,7 @@ export class Queue<Item> {
    */
   #near: Place<Item> | null = null;
 
-  /** @param isAhead the queue order, used only by `add`. It must put ranked items first. */
+  /** @param isAhead the queue order, used only by searches. It must put ranked items first. */
   constructor(isAhead: (one: Item, other: Item) => boolean) {
     this.#isAhead = isAhead;
   }
@@ -96,6 +101,12 @@ export class Queue<Item> {
   firstUnrankedConflicting(place: Place<Item>): Place<Item> | null {
     const last = this.lastRankedConflicting(place);
     return last === null ? this.firstConflicting(place) : nextConflicting(last, place);
+  }
+
+  /** Returns the nearest exclusive place ahead of `place`. */
+  exclusiveAhead(place: Place<Item>): Place<Item> | null {
+    if (place.isExclusive) return place.previousExclusive;
+    return this.#exclusiveBefore(place, place.previous);
   }
 
   /** Inserts an unranked place by its priority. */
@@ -157,6 +168,7 @@ export class Queue<Item> {
   #unlinkExclusive(place: Place<Item>): void {
     const { nextExclusive: after, previousExclusive: before } = place;
     if (this.#lastRankedExclusive === place) this.#lastRankedExclusive = before;
+    if (this.lastClear === place) this.lastClear = before;
     if (before === null) this.firstExclusive = after;
     else before.nextExclusive = after;
     if (after === null) this.#lastExclusive = before;

@@ -101,6 +101,7 @@ export class QueueTable {
       const queue = queueOf(place);
       queue.remove(place);
       queue.cacheable?.delete(entry);
+      if (queue.lastRead === place) queue.lastRead = null;
       if (entry.resources.length > 1) queue.multiResourceCount -= 1;
       if (queue.size === 0) this.queues.delete(place.name);
       if (token !== null) this.#raiseFloors(place, token);

@@ -11,7 +11,6 @@ import {
   type EntryQueue,
   isAhead,
   isCommitted,
-  isHeld,
   isRanked,
   isStealing,
 } from './entry.ts';
@@ -21,8 +20,8 @@ const seenMax = 1_000;
 const foundMax = 256;
 
 /**
- * Remembers the queue places that it has visited, so that a search takes linear time. Do not reuse
- * an instance after an entry has moved.
+ * Remembers the queue places that it has visited, so that a search takes linear time. Use a new
+ * instance for each search.
  */
 export class WaitGraph {
   readonly #seen = new Set<Entry>();
@@ -32,37 +31,6 @@ export class WaitGraph {
    */
   readonly #lastVisited = new Map<EntryQueue, Place<Entry>>();
   readonly #lastVisitedExclusive = new Map<EntryQueue, Place<Entry>>();
-
-  /**
-   * Returns whether `entry` waits for a held lock. Later calls skip the entries from which an
-   * earlier search reached no holder.
-   */
-  waitsForHolder(entry: Entry): boolean {
-    const { place } = entry;
-    if (place === null || queueOf(place).multiResourceCount > 0) return this.#findsHolder(entry);
-    // `isUnheld` caches a search that found no holder. Without it, each non-blocking writer would
-    // scan all readers that are not yet known to hold the lock.
-    if (queueOf(place).isUnheld) return false;
-    if (this.#findsHolder(entry)) return true;
-    queueOf(place).isUnheld = place.isExclusive && !isRanked(entry);
-    return false;
-  }
-
-  #findsHolder(entry: Entry): boolean {
-    for (const [place, open] of this.#placesFrom(entry)) {
-      for (const other of this.#unvisited(place, false)) {
-        if (!isAhead(other, place.item)) break;
-        if (isHeld(other)) {
-          for (const visited of [this.#seen, this.#lastVisited, this.#lastVisitedExclusive])
-            visited.clear();
-          return true;
-        }
-        if (!this.#seen.has(other)) open.push(other);
-        this.#seen.add(other);
-      }
-    }
-    return false;
-  }
 
   /**
    * Returns the committed entries that `entry` waits for (rule 9.2). In a mesh with several groups

@@ -14,9 +14,9 @@ import {
   isFirst,
 } from '../../../src/protocol/voter/conflicts.ts';
 import { EndedFloors } from '../../../src/protocol/voter/ended-floors.ts';
-import { Entry } from '../../../src/protocol/voter/entry.ts';
+import { Entry, isHeld } from '../../../src/protocol/voter/entry.ts';
+import { HolderSearch } from '../../../src/protocol/voter/holder-search.ts';
 import { QueueTable } from '../../../src/protocol/voter/queue-table.ts';
-import { WaitGraph } from '../../../src/protocol/voter/wait-graph.ts';
 import { anySteps, entryOf, now, TablePair } from './table-pair.ts';
 
 describe('QueueTable', () => {
@@ -26,7 +26,7 @@ describe('QueueTable', () => {
         const pair = new TablePair(1_000, max);
         for (const step of steps) pair.take(step);
         expect(pair.table.size).toBe(pair.list.length);
-        const ahead = new WaitGraph();
+        const search = new HolderSearch();
         for (const [index, entry] of pair.list.entries()) {
           const rivals = pair.ahead(entry);
           expect(conflictsAhead(entry, Number.POSITIVE_INFINITY)).toEqual(rivals);
@@ -35,10 +35,10 @@ describe('QueueTable', () => {
           if (pair.waiting.includes(entry)) {
             expect(isBlocked(entry)).toBe(pair.isBlocked(entry));
           }
-          expect(new WaitGraph().waitsForHolder(entry)).toBe(pair.waitsForHeld(entry));
-          // Reuse one graph in a scrambled order, because it skips entries that it has visited.
-          const other = pair.list[(7 * index) % pair.list.length] ?? entry;
-          expect(ahead.waitsForHolder(other)).toBe(pair.waitsForHeld(other));
+          // Search in a scrambled order, because a search skips what earlier ones have visited.
+          for (const other of [pair.list[(7 * index) % pair.list.length] ?? entry, entry]) {
+            if (!isHeld(other)) expect(search.waitsForHolder(other)).toBe(pair.waitsForHeld(other));
+          }
           const later = pair.list.slice(index + 1);
           const own = entry.resources.map(({ name }) => name);
           const isNamed = ({ resources }: Entry): boolean =>

@@ -17,7 +17,7 @@ import { Voter } from '../../../src/protocol/voter/voter.ts';
 import { nodeOptions } from '../../support/node-options.ts';
 import { prepareOf, type Terms } from '../../support/samples.ts';
 
-type Said = Parameters<Post>[1];
+export type Said = Parameters<Post>[1];
 
 export const now: TimeMs = timeMs(1);
 
@@ -33,7 +33,10 @@ export class VoterRig {
   readonly #senders = new Map<number, Sender>();
 
   constructor(limits: Partial<Limits> = {}, options: Partial<NodeOptions> = {}) {
-    this.voter = new Voter(nodeOptions(options, limits), (_, message) => this.said.push(message));
+    this.voter = new Voter(nodeOptions(options, limits), (_, message) => {
+      this.said.push(message);
+      this.onSaid(message);
+    });
     for (const id of ['b', 'c'])
       this.voter.openSession(senderOf(id), timeMs(Number.POSITIVE_INFINITY));
     this.voter.leaveRecovery(stamp(0), now);
@@ -60,10 +63,11 @@ export class VoterRig {
 
   ask(round: number, terms: Terms = {}, peer: 'b' | 'c' = 'b'): void {
     const from = senderOf(peer);
+    const isNew = this.voter.sessions.entryOf(from, roundNumber(round)) === undefined;
     this.#senders.set(round, from);
     this.voter.onPrepare(from, prepareOf(round, terms), now);
     const entry = this.voter.sessions.entryOf(from, roundNumber(round));
-    if (entry !== undefined) this.#countLooks(entry);
+    if (entry !== undefined && isNew) this.#countLooks(entry);
   }
 
   entry(round: number): Entry {
@@ -96,6 +100,9 @@ export class VoterRig {
     run();
     return this.looks - before;
   }
+
+  /** Lets a subclass inspect the voter at the moment of each reply. */
+  protected onSaid(_: Said): void {}
 
   #from(round: number): Sender {
     return this.#senders.get(round) ?? assert.fail(`round ${round} was not asked for`);

@@ -1,23 +1,46 @@
 /** Tests that no non-blocking claim waits for a holder at a voter, and that the check is cheap. */
 
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../src/protocol/index.ts';
-import { type Entry, notice, wasSent } from '../../../src/protocol/voter/entry.ts';
-import { WaitGraph } from '../../../src/protocol/voter/wait-graph.ts';
-import { exclusively } from '../../support/samples.ts';
-import { VoterRig } from './voter-rig.ts';
+import { conflicts, downgradeToShared } from '../../../src/protocol/model/resources.ts';
+import {
+  type Entry,
+  isHeld,
+  notice,
+  sortedByPosition,
+  wasSent,
+} from '../../../src/protocol/voter/entry.ts';
+import { exclusively, type Terms } from '../../support/samples.ts';
+import { type Said, VoterRig } from './voter-rig.ts';
+
+/** Returns the entries that wait for a held round, by comparing all pairs. */
+function waitingForHolder({ voter }: VoterRig): Entry[] {
+  const blocking: Entry[] = [];
+  for (const entry of sortedByPosition([...voter.sessions.entries()])) {
+    const waits = blocking.some((other) => conflicts(other.resources, entry.resources));
+    if (waits || isHeld(entry)) blocking.push(entry);
+  }
+  return blocking.filter((entry) => entry.committedAt === null);
+}
 
 /** Returns the non-blocking entries that wait for a held round but have not been refused. */
-function untold({ voter }: VoterRig): Entry[] {
-  return [...voter.sessions.entries()].filter((entry) => {
-    const isOpen =
-      entry.patience === 'try' && entry.committedAt === null && !wasSent(entry, notice.refuse);
-    return isOpen && new WaitGraph().waitsForHolder(entry);
-  });
+function untold(rig: VoterRig): Entry[] {
+  return waitingForHolder(rig).filter(
+    (entry) => entry.patience === 'try' && !wasSent(entry, notice.refuse),
+  );
+}
+
+/** A voter that checks each refusal at the moment when it is sent. */
+class CheckedRig extends VoterRig {
+  protected override onSaid(said: Said): void {
+    if (said.type !== 'refuse') return;
+    expect(waitingForHolder(this).map(({ round }) => round)).toContain(said.round);
+  }
 }
 
 const place = fc.nat(100);
+const changes = ['commit', 'end', 'yield', 'share', 'cache', 'repeat'] as const;
 
 const stepOf = (maxLength: number) =>
   fc.oneof(
@@ -27,35 +50,47 @@ const stepOf = (maxLength: number) =>
         type: fc.constant('ask' as const),
         resources: fc.uniqueArray(
           fc.record({
-            name: fc.constantFrom('v', 'w', 'x'),
-            mode: fc.constantFrom<Resource['mode']>('exclusive', 'exclusive', 'shared'),
+            name: fc.constantFrom('v', 'w', 'x', 'y', 'z'),
+            mode: fc.constantFrom<Resource['mode']>('exclusive', 'shared'),
           }),
           { minLength: 1, maxLength, selector: ({ name }) => name },
         ),
         patience: fc.constantFrom('wait' as const, 'try' as const),
         ticket: fc.integer({ min: 1, max: 1_000 }),
+        lingers: fc.boolean(),
+        peer: fc.constantFrom('b' as const, 'c' as const),
       }),
     },
-    { weight: 2, arbitrary: fc.record({ type: fc.constantFrom('commit', 'end', 'yield'), place }) },
+    { weight: 2, arbitrary: fc.record({ type: fc.constantFrom(...changes), place }) },
   );
 
 type Step = ReturnType<typeof stepOf> extends fc.Arbitrary<infer T> ? T : never;
 
 const anySteps = fc
-  .integer({ min: 1, max: 2 })
-  .chain((most) => fc.array(stepOf(most), { minLength: 8, maxLength: 40 }));
+  .integer({ min: 1, max: 3 })
+  .chain((most) => fc.array(stepOf(most), { minLength: 8, maxLength: 80, size: 'max' }));
 
 function take(rig: VoterRig, step: Step): void {
   if ('ticket' in step) {
-    rig.ask(rig.next, { ...step, type: 'prepare' });
+    const { peer, ...terms } = step;
+    rig.ask(rig.next, { ...terms, type: 'prepare' }, peer);
     return;
   }
   const entries = [...rig.voter.sessions.entries()];
   const entry = entries[step.place % Math.max(1, entries.length)];
   if (entry === undefined) return;
-  if (step.type === 'commit') rig.commit(entry.round);
-  else if (step.type === 'end') rig[entry.committedAt === null ? 'abort' : 'release'](entry.round);
-  else if (wasSent(entry, notice.inquire)) rig.yield(entry.round);
+  const { mayBeCached, patience, resources, round, ticket } = entry;
+  const committed = entry.committedAt !== null;
+  const repeat = (terms: Terms): void => {
+    const same = { committed, lingers: mayBeCached, patience, resources, ticket };
+    rig.ask(round, { ...same, ...terms }, entry.peer === 'b' ? 'b' : 'c');
+  };
+  if (step.type === 'commit') rig.commit(round);
+  else if (step.type === 'end') rig[committed ? 'release' : 'abort'](round);
+  else if (step.type === 'share') repeat({ resources: downgradeToShared(resources) });
+  else if (step.type === 'cache') repeat({ lingers: !mayBeCached });
+  else if (step.type === 'repeat') repeat({});
+  else if (wasSent(entry, notice.inquire)) rig.yield(round);
 }
 
 test('a non-blocking claim is refused when a round ahead of it yields to a held round', () => {
@@ -98,18 +133,87 @@ test('1,000 non-blocking claims for one name take few reads each, in any ticket 
   expect(rig.looks).toBeLessThan(2_000 * 200);
 });
 
-test('no non-blocking claim waits behind a holder, after any sequence of messages', () => {
+const shared = (name: string): Resource => ({ name, mode: 'shared' });
+
+describe.each<[string, (row: number) => readonly Resource[]]>([
+  ['one name', () => exclusively('x')],
+  ['one name, mostly shared', (row) => (row % 50 === 49 ? exclusively('x') : [shared('x')])],
+  ['the same two names', () => exclusively('x', 'y')],
+  ['two names of their own', (row) => exclusively(`from:${row}`, `to:${row}`)],
+  ['a row and a shared name', (row) => [...exclusively(`row:${row}`), shared('x')]],
+  ['a row and an exclusive name', (row) => exclusively(`row:${row}`, 'x')],
+  ['a row and the next row', (row) => exclusively(`row:${row}`, `row:${row + 1}`)],
+  ['five adjacent rows', (row) => exclusively(...[0, 1, 2, 3, 4].map((by) => `row:${row + by}`))],
+])('The reads per claim do not grow when two peers ask for %s', (_, resourcesOf) => {
+  /** Lets both peers ask for every row, and then grants or withdraws each claim that is left. */
+  function looksPerRow(rows: number, waitEvery: number, isGranted: boolean): number {
+    const rig = new VoterRig();
+    for (const peer of ['b', 'c'] as const) {
+      for (let row = 0; row < rows; row += 1) {
+        const patience = (row + 1) % waitEvery === 0 ? 'wait' : 'try';
+        const ticket = 10 + 2 * row + (peer === 'b' ? 0 : 1);
+        rig.ask(rig.next, { patience, resources: resourcesOf(row), ticket }, peer);
+      }
+    }
+    const entries = [...rig.voter.sessions.entries()];
+    for (const entry of entries) {
+      if (isGranted && entry.isKept && entry.answer === 'voted') rig.commit(entry.round);
+    }
+    expect(rig.told('refuse').length > 0).toBe(isGranted);
+    for (const { committedAt, round } of entries) {
+      rig[committedAt === null ? 'abort' : 'release'](round);
+    }
+    return rig.looks / rows;
+  }
+
+  test.each([
+    ['without waiting, and get the locks', Infinity, true],
+    ['without waiting, and withdraw', Infinity, false],
+    ['among waiters, and get the locks', 3, true],
+  ])('%s', (_, waitEvery, isGranted) => {
+    const few = looksPerRow(200, waitEvery, isGranted);
+    expect(looksPerRow(800, waitEvery, isGranted)).toBeLessThan(1.5 * few);
+  });
+});
+
+test('1,000 claims behind a chain of 1,000 waiters take few reads each', () => {
+  const rig = new VoterRig();
+  rig.ask(1, { resources: exclusively('row:0'), committed: true }, 'c');
+  for (let row = 0; row < 1_000; row += 1) {
+    rig.ask(rig.next, { resources: exclusively(`row:${row}`, `row:${row + 1}`) });
+  }
+  const looks = rig.looksOf(() => {
+    for (let row = 0; row < 1_000; row += 1) {
+      rig.ask(rig.next, { resources: exclusively(`row:${row}`), patience: 'try' });
+    }
+  });
+  expect(rig.told('refuse')).toHaveLength(1_000);
+  expect(looks).toBeLessThan(1_000 * 100);
+});
+
+test('1,000 writers take few reads each if only the last of 1,000 readers is a holder', () => {
+  const rig = new VoterRig();
+  for (let row = 1; row <= 1_000; row += 1) rig.ask(row, { resources: [shared('x')] });
+  rig.commit(1_000);
+  const looks = rig.looksOf(() => {
+    for (let row = 0; row < 1_000; row += 1) rig.ask(rig.next, { patience: 'try' });
+  });
+  expect(rig.told('refuse')).toHaveLength(1_000);
+  expect(looks).toBeLessThan(1_000 * 300);
+});
+
+test('a claim is refused exactly if it waits for a holder, after any sequence of messages', () => {
   let refused = 0;
   fc.assert(
     fc.property(anySteps, fc.nat(3), (steps, least) => {
-      const rig = new VoterRig({ lookAhead: least + 1 });
+      const rig = new CheckedRig({ lookAhead: least + 1 });
       for (const step of steps) {
         take(rig, step);
         expect(untold(rig).map(({ id }) => id)).toEqual([]);
       }
       refused += rig.told('refuse').length;
     }),
-    { numRuns: 400 },
+    { numRuns: 1_000 },
   );
   expect(refused).toBeGreaterThan(100);
 });
