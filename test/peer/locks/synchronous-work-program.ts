@@ -13,6 +13,8 @@ export interface Batch {
   readonly shape: 'burst' | 'loop';
   readonly count: number;
   readonly workMs: number;
+  /** If set, the calls cycle through this many names, which all instances share. */
+  readonly nameCount?: number;
 }
 
 /** How the process ends. `timer` exits in a later loop phase, as a signal handler does. */
@@ -34,6 +36,7 @@ export interface InstanceOrders {
 /** Each way to have lockmesh call `work`, or to continue with it after a call. */
 const calls: Record<string, (peer: Peer, name: string, work: Work) => Promise<unknown>> = {
   withLock: (peer, name, work) => peer.withLock(name, work),
+  'withLock with maxHold': (peer, name, work) => peer.withLock(name, work, { maxHold: 500 }),
   'withLock on one name': (peer, _, work) => peer.withLock('one', work),
   'withLock on a cached lock': (peer, _, work) => peer.withLock('cached', work, { linger: 1_000 }),
   'locks.request': (peer, name, work) => peer.locks.request(name, work),
@@ -95,7 +98,7 @@ const orders: InstanceOrders = {
     return peer.status().voters.some(({ id }) => id === peer.id) ? 'voter' : 'member';
   },
   hold: async () => void (await peer.acquire(peer.id)),
-  async run({ call, count, shape, workMs }) {
+  async run({ call, count, nameCount, shape, workMs }) {
     const makeCall = calls[call];
     assert(makeCall, `Unknown call: ${call}`);
     const prefix = `${peer.id}:${++batchCount}`;
@@ -111,7 +114,8 @@ const orders: InstanceOrders = {
         result.perTurnMax = Math.max(result.perTurnMax, ++sinceTimer);
         Atomics.wait(cell, 0, 0, workMs);
       };
-      return makeCall(peer, `${prefix}:${id}`, work).catch((error) => {
+      const name = nameCount === undefined ? `${prefix}:${id}` : `row:${id % nameCount}`;
+      return makeCall(peer, name, work).catch((error) => {
         result.errors.push(String(error));
       });
     };
