@@ -16,7 +16,8 @@ import { DiskThread } from '../../../src/peer/runtime/disk-thread.ts';
 import { StateFile } from '../../../src/peer/runtime/state-file.ts';
 
 const { onPause } = vi.hoisted(() => ({ onPause: vi.fn() }));
-vi.mock('../../../src/peer/runtime/node-timers.ts', () => ({
+vi.mock('../../../src/peer/runtime/node-timers.ts', async (importOriginal) => ({
+  ...(await importOriginal()),
   nodeTimers: { setTimeout: (resume: (value: unknown) => void) => resume(onPause()) },
 }));
 
