@@ -35,6 +35,11 @@ const calls: StartBatch = (peer, count, work, options) => {
   }
 };
 
+const locks: StartBatch = (peer, count, work, options) => {
+  for (const job of upTo(count))
+    peer.withLock(`row ${job}`, (lock) => work(job, lock), options).catch(() => {});
+};
+
 /** Runs all pending work. Unlike `settle`, it fires the timers that become due during a stall. */
 async function runWithTimers(world: World): Promise<void> {
   await new Promise(setImmediate);
@@ -122,12 +127,14 @@ export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
   'slow schedules keep their maxHold in a group that was sized for quick ones': () =>
     keepsMaxHold(schedules, (order) => (order > 9 ? 100 : 0)),
 
-  async 'a schedule starts even if a job in its group blocks beyond its maxHold'() {
+  'slow withLock calls keep their maxHold in a batch': () => keepsMaxHold(locks, () => 100),
+
+  async 'a schedule starts even if a job in its group blocks beyond the lease'() {
     const { world, a } = await meshOfThree({}, { isPaced: true });
     const started: number[] = [];
-    const work: Work = (job) => world.stall(started.push(job) === 2 ? 600 : 0);
-    schedules(a, 10, work, { maxHold: 500 });
-    await world.advance(5_000);
+    const work: Work = (job) => world.stall(started.push(job) === 2 ? 11_000 : 0);
+    schedules(a, 10, work);
+    await world.advance(30_000);
     deepStrictEqual(sorted(started), upTo(10));
   },
 
