@@ -7,10 +7,9 @@ export interface SingletonOptions {
   /** Set to `'fire'` to run the work once for each occurrence that the scheduler triggers. */
   readonly per: 'fire';
   /**
-   * Maximum duration of one run, in milliseconds. It is measured from the time the run's lock is
-   * granted, which is one round trip before the work starts. When it expires, the lock's `signal`
-   * aborts and the call rejects with {@link LockLostError}. Later occurrences can then start, even
-   * if the work is still running. The interrupted occurrence is not retried.
+   * Maximum duration of one run, in milliseconds from the start of its work. When it expires, the
+   * lock's `signal` aborts and the call rejects with {@link LockLostError}. Later occurrences can
+   * then start, even if the work is still running. The interrupted occurrence is not retried.
    *
    * @default Infinity
    */
@@ -92,10 +91,9 @@ export interface RunOnceOptions {
    */
   readonly keep?: number | undefined;
   /**
-   * Maximum duration of this caller's work, in milliseconds, including the time to read and write
-   * the result. When it expires, the lock's `signal` aborts and the call rejects with
-   * {@link LockLostError}. The next waiting caller then runs its own work, even if this caller's
-   * work is still running.
+   * Maximum duration of this caller's work, in milliseconds from its start. When it expires, the
+   * lock's `signal` aborts and the call rejects with {@link LockLostError}. The next waiting caller
+   * then runs its own work, even if this caller's work is still running.
    *
    * @default Infinity (work that hangs blocks the callers on all instances)
    */
