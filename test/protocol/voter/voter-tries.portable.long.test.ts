@@ -39,6 +39,8 @@ class CheckedRig extends VoterRig {
   }
 }
 
+const shared = (name: string): Resource => ({ name, mode: 'shared' });
+
 const place = fc.nat(100);
 const changes = ['commit', 'end', 'yield', 'share', 'cache', 'repeat'] as const;
 
@@ -109,6 +111,62 @@ test('a non-blocking claim is refused when a round ahead of it yields to a held 
   expect(rig.told('refuse')).toContain(4);
 });
 
+test('a non-blocking claim that waits for the state file is refused when a holder arrives', () => {
+  const rig = new VoterRig({}, { durableMark: true });
+  rig.ask(1, { patience: 'try', token: 2 ** 50 });
+  expect(rig.told('queued')).toEqual([1]);
+  rig.ask(2, { committed: true }, 'c');
+  expect(rig.told('refuse')).toEqual([1]);
+});
+
+test('a non-blocking reader is refused when a writer in the middle of the queue commits', () => {
+  const rig = new VoterRig();
+  rig.ask(1, { ticket: 10 });
+  for (const round of [2, 3, 4]) rig.ask(round, { ticket: 10 * round }, 'c');
+  rig.ask(5, { resources: [shared('x')], patience: 'try', ticket: 50 });
+  rig.abort(2);
+  expect(rig.told('refuse')).toEqual([]);
+  rig.commit(3);
+  expect(rig.told('refuse')).toEqual([5]);
+});
+
+describe('A name stops being busy if the path to the holder breaks, because', () => {
+  /** Round 3 waits for round 2, which waits for the holder, round 1. */
+  function chainOf(peer: 'b' | 'c'): VoterRig {
+    const rig = new VoterRig();
+    rig.ask(1, { resources: exclusively('v'), committed: true, ticket: 10 });
+    rig.ask(2, { resources: [shared('v'), ...exclusively('w')], ticket: 50 }, peer);
+    rig.ask(3, { resources: exclusively('w', 'x'), lingers: true, ticket: 60 }, peer);
+    expect(isBusy(rig)).toBe(true);
+    return rig;
+  }
+
+  function isBusy(rig: VoterRig): boolean {
+    const round = rig.next;
+    rig.ask(round, { resources: exclusively('x'), patience: 'try', ticket: 100 + round }, 'c');
+    return rig.told('refuse').includes(round);
+  }
+
+  test('a waiter yields', () => {
+    const rig = chainOf('b');
+    rig.ask(rig.next, { resources: exclusively('v'), ticket: 20 }, 'c');
+    rig.yield(2);
+    expect(isBusy(rig)).toBe(false);
+  });
+
+  test('a cacheable waiter is granted by other voters', () => {
+    const rig = chainOf('c');
+    rig.commit(3);
+    expect(isBusy(rig)).toBe(false);
+  });
+
+  test('the holder downgrades', () => {
+    const rig = chainOf('c');
+    rig.ask(1, { resources: [shared('v')], committed: true, ticket: 10 });
+    expect(isBusy(rig)).toBe(false);
+  });
+});
+
 test('a grant reads only the non-blocking claims for its own name, among 1,000 names', () => {
   const rig = new VoterRig();
   for (let round = 1; round <= 4_000; round += 1) {
@@ -132,8 +190,6 @@ test('1,000 non-blocking claims for one name take few reads each, in any ticket 
   }
   expect(rig.looks).toBeLessThan(2_000 * 200);
 });
-
-const shared = (name: string): Resource => ({ name, mode: 'shared' });
 
 describe.each<[string, (row: number) => readonly Resource[]]>([
   ['one name', () => exclusively('x')],
