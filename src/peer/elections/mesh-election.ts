@@ -12,7 +12,7 @@ import { isClosedByProgram, unawaited } from '../events/unawaited.ts';
 import { reentrantError } from '../locks/failures.ts';
 import type { ClaimRequest } from '../locks/lock-request.ts';
 import { requireWork, signalIn } from '../options/checks.ts';
-import { listen } from '../runtime/abort-signals.ts';
+import { listen, throwIfAborted } from '../runtime/abort-signals.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { nameHeldBy } from '../runtime/reentrancy.ts';
 import { Campaign, type CampaignContext, restartBackoff } from './campaign.ts';
@@ -73,7 +73,7 @@ export class MeshElection extends CheckedEmitter implements Election {
   async #start<T>(work: LeaderCallback<T>, options?: CampaignOptions): Promise<Awaited<T>> {
     requireWork(work, 'run');
     const signal = signalIn(options, 'run');
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     if (this.#closeReason !== undefined) throw this.#invalid('is closed');
     if (this.#campaign !== null) throw this.#invalid('already has an active run() on this peer');
     const held = nameHeldBy(this.#context.calls.scope.around(), this.#claim.resources);

@@ -9,6 +9,7 @@ import { messageOf } from '../api/thrown-values.ts';
 import { describeNames, describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { throwInvalid } from '../options/checks.ts';
+import { throwIfAborted } from '../runtime/abort-signals.ts';
 import { locksAround, nameHeldBy, runHolding } from '../runtime/reentrancy.ts';
 import { isCausedByAbort } from './abort-reasons.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
@@ -75,7 +76,7 @@ export class CallbackScope {
     try {
       // Earlier callbacks of the batch may have used up the turn since the grant (rule 6.11).
       return await this.#turns.run(lock.grant.batch, () => {
-        claim.signal?.throwIfAborted();
+        throwIfAborted(claim.signal);
         return this.run(lock, callback, { isWebLock, maxHoldMs: claim.maxHoldMs });
       });
     } finally {

@@ -41,6 +41,11 @@ function share(signal: AbortSignal): Shared {
   return shared;
 }
 
+/** Throws the reason if a caller's signal has aborted. A polyfill may lack the method for this. */
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) throw signal.reason;
+}
+
 /** Creates a controller whose signal accepts any number of listeners. */
 export function createController(): AbortController {
   const controller = new AbortController();

@@ -48,3 +48,18 @@ test('the signals of a lock may have any number of listeners', async () => {
   process.off('warning', onWarning);
   expect(warnings).toEqual([]);
 });
+
+type Work = () => string;
+type CallWithWork = (peer: MeshPeer, work: Work, signal: AbortSignal) => Promise<unknown>;
+
+test.each<readonly [string, CallWithWork]>([
+  ['withLock()', (peer, work, signal) => peer.withLock('x', work, { signal })],
+  ['locks.request()', (peer, work, signal) => peer.locks.request('x', { signal }, work)],
+  ['a semaphore', (peer, work, signal) => peer.semaphore('x', 2).request(work, { signal })],
+  ['runOnce()', (peer, work, signal) => peer.runOnce('x', work, { signal })],
+  ['elect().run()', (peer, work, signal) => peer.elect('x').run(work, { signal })],
+])('%s accepts the signal of a polyfill that lacks throwIfAborted()', async (_, call) => {
+  const { peer } = await onePeer();
+  const signal = Object.assign(new EventTarget(), { aborted: false }) as AbortSignal;
+  expect(await call(peer, () => 'done', signal)).toBe('done');
+});
