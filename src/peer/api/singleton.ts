@@ -11,6 +11,9 @@ export interface SingletonOptions {
    * lock's `signal` aborts and the call rejects with {@link LockLostError}. Later occurrences can
    * then start, even if the work is still running. The interrupted occurrence is not retried.
    *
+   * Only the instance that runs the work enforces the limit. If it crashes or blocks its event
+   * loop, the run keeps its lock until the lease expires.
+   *
    * @default Infinity
    */
   readonly maxHold?: number | undefined;
@@ -94,6 +97,9 @@ export interface RunOnceOptions {
    * Maximum duration of this caller's work, in milliseconds from its start. When it expires, the
    * lock's `signal` aborts and the call rejects with {@link LockLostError}. The next waiting caller
    * then runs its own work, even if this caller's work is still running.
+   *
+   * Only this peer enforces the limit. If its process crashes or blocks its event loop, the callers
+   * on other instances wait until its lease expires.
    *
    * @default Infinity (work that hangs blocks the callers on all instances)
    */
