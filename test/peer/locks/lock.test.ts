@@ -195,6 +195,14 @@ describe('a lock with a maxHold', () => {
     expect(lock.signal.reason).toMatchObject({ reason: 'max-hold' });
     expect((await next).token).toBeGreaterThan(lock.token);
   });
+
+  test('is free when the peer reports that a callback has lost it', async () => {
+    const { world, peer } = await onePeer();
+    const next = new Promise((resolve) => peer.on('lost', () => resolve(peer.tryAcquire('x'))));
+    void peer.withLock('x', () => new Promise(() => {}), { maxHold: 100 }).catch(() => {});
+    await world.advance(200);
+    expect(await next).toMatchObject({ held: true });
+  });
 });
 
 test('an abort listener may close the peer', async () => {
