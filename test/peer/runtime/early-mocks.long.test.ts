@@ -23,10 +23,14 @@ test.each([[['setTimeout']], [['setTimeout', 'setInterval', 'setImmediate', 'Dat
       for (let microtasks = 0; microtasks < 100; microtasks++) await null;
       const startedAtOnce = started;
       await peer.schedule('report', '0 3 * * *', work).run();
+      await peer.acquire('busy');
+      const late = peer.acquire('busy', { timeout: 60_000 }).catch((error) => error.code);
+      timers.tick(60_000);
+      const code = await late;
       await peer.close();
-      console.log(JSON.stringify({ startedAtOnce, started }));`;
+      console.log(JSON.stringify({ startedAtOnce, started, code }));`;
     const args = ['--input-type=module', '-e', program];
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: projectRoot() });
-    expect(JSON.parse(stdout)).toEqual({ startedAtOnce: 3, started: 4 });
+    expect(JSON.parse(stdout)).toEqual({ startedAtOnce: 3, started: 4, code: 'ERR_LOCK_TIMEOUT' });
   },
 );
