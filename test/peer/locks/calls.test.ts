@@ -86,8 +86,5 @@ test('a stopped core grants nothing, and waiting calls move to the next core', a
   core.calls.onRestarted([]);
   expect([...core.open]).toEqual([second]);
   core.grant(second, 2);
-  expect(await Promise.allSettled(asked)).toMatchObject([
-    { reason: { reason: 'restarted', token: 1 } },
-    { value: { token: 2 } },
-  ]);
+  expect(await Promise.all(asked)).toMatchObject([{ token: 1 }, { token: 2 }]);
 });

@@ -101,8 +101,7 @@ describe('acquire() with steal', () => {
   test('leaves the lock with the last of several concurrent steals', async () => {
     const { world, a, b, c } = await meshOfThree(options);
     const all = [a, b, c, a].map((peer) => peer.acquire('x', { steal: true }));
-    // A call whose lock is stolen before it returns rejects, and the error has that lock's token.
-    const locks = await world.run(Promise.all(all.map((call) => call.catch((error) => error))));
+    const locks = await world.run(Promise.all(all));
     const tokens = locks.map((lock) => lock.token);
     expect(locks.filter((lock) => lock.held)).toHaveLength(1);
     const last = tokens.indexOf(Math.max(...tokens));

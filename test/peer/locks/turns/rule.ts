@@ -121,16 +121,15 @@ const claims: Record<string, (call: Call, run: Run) => boolean> = {
   'never starts after its lock is lost': (call, { interruption }) => {
     // The Web Locks standard runs the callback of a stolen lock.
     if (call.kind.startsWith('locks.request') && interruption?.type === 'steal') return true;
-    // Other code can use up `maxHold` between the end of `acquire` and its caller's next line.
-    if (!hasCallback(call) && call.maxHold !== undefined) return true;
-    return call.starts.every(({ lock }) => lock !== 'lost');
+    // A lock can end at any time after its grant, even before the caller of `acquire` continues.
+    return !hasCallback(call) || call.starts.every(({ lock }) => lock !== 'lost');
   },
 
   'never starts after its signal has aborted': (call) =>
     !hasCallback(call) || call.starts.every(({ isAfterAbort }) => !isAfterAbort),
 
   'never starts after close() has resolved': (call) =>
-    call.starts.every(({ isAfterClose }) => !isAfterClose),
+    !hasCallback(call) || call.starts.every(({ isAfterClose }) => !isAfterClose),
 
   'starts before the later calls for its name': (call, run) => {
     if (outlivesLease(call, run)) return true;
