@@ -1,6 +1,6 @@
 /**
  * Enforces the `maxHold` of a callback. The limit counts from the callback's start, which can be
- * long after the grant, so the core and the voters do not know it (rule 6.11).
+ * long after the grant, so it is not part of the claim (rule 6.11).
  */
 
 import type { Grant } from './held-lock.ts';

@@ -41,6 +41,7 @@ export function kindOf(event: TraceEvent): EventKind {
 const kinds: Readonly<Record<Input['type'], EventKind>> = Object.freeze({
   acquire: 'call',
   release: 'call',
+  expire: 'call',
   heed: 'call',
   refresh: 'call',
   downgrade: 'call',
@@ -150,6 +151,8 @@ function describeAction({ input, outputs }: PeerEvent & { readonly type: 'step' 
       return `releases claim ${input.claim}`;
     case 'downgrade':
       return `downgrades claim ${input.claim}`;
+    case 'expire':
+      return `ends claim ${input.claim} at its maxHold`;
     case 'heed':
       return `watches claim ${input.claim} for contention`;
     case 'refresh':

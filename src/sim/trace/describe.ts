@@ -124,6 +124,7 @@ export function describeInput(input: Input, show: ShowStamp = describeStamp): st
       return `acquire claim=${claim} ${what}${bounds}${linger}${describeClaimValue(value)}`;
     }
     case 'release':
+    case 'expire':
     case 'heed':
     case 'refresh':
     case 'downgrade':

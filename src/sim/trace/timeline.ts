@@ -187,6 +187,7 @@ class Resources {
     if (input.type === 'link-up') this.#linked.set(`${process} ${input.peer}`, input.incarnation);
     return [input, ...outputs].flatMap((each) => {
       if (each.type === 'heed' || each.type === 'refresh' || each.type === 'downgrade') return [];
+      if (each.type === 'expire') return [];
       if (each.type === 'frame') return this.ofFrame(event, each);
       if (each.type === 'carry') return each.locks.flatMap(({ resources }) => resources);
       return 'claim' in each ? this.ofClaim(event, each.claim) : [];
