@@ -18,7 +18,12 @@ export const kinds: Readonly<Record<string, Kind>> = {
   shared: (call) => call.acquire([call.one('shared')]),
   several: (call) => call.acquire(call.two()),
   linger: (call) => call.acquire([call.one('exclusive')], { linger: 50 }),
-  maxHold: (call) => call.acquire([call.one()], { maxHold: call.ms() }),
+  maxHold: (call) =>
+    call.acquire([call.one()], { maxHold: call.ms() }).catch((error) => {
+      // A short limit can also expire while the call waits for its turn.
+      if (error.reason !== 'max-hold') throw error;
+      call.outcome = 'lost';
+    }),
   timeout: (call) => call.acquire([call.one()], { timeout: call.ms() }),
   signal: (call) => call.acquire([call.one()], { signal: AbortSignal.timeout(call.ms()) }),
   // Only one name is stolen, because a steal would hide a lock that is never released.
