@@ -26,12 +26,27 @@ export function encodeResult(result: unknown): string {
     );
   }
   const text = bytes.toString('base64');
-  const path = findChangedPath(result, decodeResult(text), 'result');
-  if (path === null) return text;
-  throw new Error(
-    `${path} would not be preserved by serialization. Return plain data, without functions or ` +
-      'class instances',
-  );
+  const change = findChange(result, decodeResult(text), 'result');
+  if (change === null) return text;
+  throw new Error(`${change.path} would not be preserved by serialization. ${adviceOn(change)}`);
+}
+
+/** A part of a result that a round trip has changed, or whose key it has changed. */
+interface Change {
+  readonly path: string;
+  readonly part: unknown;
+}
+
+/** Matches the strings that may change on their way through UTF-8. */
+function isFragile(part: unknown): part is string {
+  return typeof part === 'string' && /^\uFEFF|\p{Surrogate}/u.test(part);
+}
+
+function adviceOn({ part }: Change): string {
+  if (!isFragile(part)) return 'Return plain data, without functions or class instances';
+  return part.isWellFormed()
+    ? 'The string starts with a byte order mark. Remove the mark, or return a Buffer'
+    : 'The string has a lone surrogate, such as half of an emoji. Call toWellFormed() on it';
 }
 
 /**
@@ -56,17 +71,17 @@ function* partsOf(value: object): Iterable<unknown> {
   else for (const key of Object.keys(value)) yield Reflect.get(value, key);
 }
 
-/** Returns the path of the first value that a round trip changed, or `null`. Treats -0 as 0. */
-function findChangedPath(sent: unknown, received: unknown, path: string): string | null {
+/** Returns the first part that a round trip changed, or `null`. Treats -0 as 0. */
+function findChange(sent: unknown, received: unknown, path: string): Change | null {
   const value = inOwnRealm(sent);
   const copy = inOwnRealm(received);
   if (value === copy || isSameDate(value, copy)) return null;
-  if (isCollection(value) && isCollection(copy))
-    return findChangedPath([...value], [...copy], path);
-  if (!isPlain(value) || !isPlain(copy)) return isDeepStrictEqual(value, copy) ? null : path;
+  if (isCollection(value) && isCollection(copy)) return findChange([...value], [...copy], path);
+  if (!isPlain(value) || !isPlain(copy))
+    return isDeepStrictEqual(value, copy) ? null : { path, part: value };
   for (const key of Object.keys(value)) {
-    const changed = findChangedPath(value[key], copy[key], `${path}.${key}`);
-    if (changed !== null) return changed;
+    const change = findChange(value[key], copy[key], `${path}.${key}`);
+    if (change !== null) return isFragile(key) ? { ...change, part: key } : change;
   }
   return null;
 }

@@ -24,6 +24,7 @@ const badNames: readonly Row[] = [
   [[undefined], 'must be a string, received undefined'],
   [[null], 'must be a string, received null'],
   [[42], 'must be a string, received 42'],
+  [[42n], 'must be a string, received 42n'],
   [[['x', 'y']], 'must be a string, received an array of length 2'],
   [[{ name: 'x' }], 'must be a string, received an object'],
   [[''], 'bytes in UTF-8, received 0'],
@@ -491,4 +492,12 @@ test('the holding option rejects locks of other peers, and accepts released lock
   const ended = await peer.acquire('x');
   await ended.release();
   expect((await peer.acquire('x', { holding: [ended] })).held).toBe(true);
+});
+
+test.each([
+  ['an object', new (class ObjectId extends Uint8Array {})(12)],
+  ['a promise', Promise.resolve('42')],
+])('%s as a lock name gets the advice to pass a string', async (received, name) => {
+  const { peer } = await onePeer();
+  await expect(peer.acquire(name)).rejects.toThrow(`must be a string, received ${received}`);
 });

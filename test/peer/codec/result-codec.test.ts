@@ -18,6 +18,16 @@ test.each([
   expect(() => encodeResult(result)).toThrow('would not be preserved by serialization');
 });
 
+const csv = `\uFEFF${'id,amount\n'.repeat(50)}`;
+
+test.each([
+  ['result.preview', 'lone surrogate', { preview: 'Thanks \u{1F600}'.slice(0, 8) }],
+  ['result', 'byte order mark', csv],
+  ['result.', 'byte order mark', { [csv]: 1 }],
+])('a string at %s is rejected for its %s', (path, cause, result) => {
+  expect(() => encodeResult(result)).toThrow(new RegExp(`^${path}.*${cause}`, 's'));
+});
+
 test.each([
   ['a string', 'x'.repeat(300_000)],
   ['a buffer', Buffer.alloc(300_000)],
