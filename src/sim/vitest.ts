@@ -101,15 +101,25 @@ function declaring(declare: Declare): DeclareSimTest {
 
 /** Returns the shell command that replays one run of one test. */
 function replayCommandFor(token: string, { task }: TestContext): string {
+  const file = task.file.name;
   if (process.platform === 'win32') {
     // Replace spaces, and anything that cmd or PowerShell might interpret, with a regex dot.
-    const run = `npx vitest run "${task.file.name}" -t "${task.name.replace(/\W/g, '.')}"`;
+    const run = (path: string) => `npx vitest run ${path} -t "${task.name.replace(/\W/g, '.')}"`;
+    // PowerShell would expand a path such as `routes/$id` inside double quotes.
+    const literal = `'${file.replaceAll("'", "''")}'`;
     // Clear the environment variable afterward. Both shells would keep it, and later runs would
     // then skip all other seeds.
-    const inCmd = `set "${replayVariable}=${token}" & ${run} & set "${replayVariable}="`;
-    const inPowerShell = `$env:${replayVariable}='${token}'; ${run}; $env:${replayVariable}=$null`;
+    const set = (value: string) => `set "${replayVariable}=${value}"`;
+    const inCmd = `${set(token)} & ${run(`"${file}"`)} & ${set('')}`;
+    const variable = `$env:${replayVariable}`;
+    const inPowerShell = `${variable}='${token}'; ${run(literal)}; ${variable}=$null`;
     return `\n  cmd: ${inCmd}\n  PowerShell: ${inPowerShell}`;
   }
-  const pattern = task.name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll("'", "'\\''");
-  return `${replayVariable}=${token} npx vitest run ${task.file.name} -t '${pattern}'`;
+  const pattern = task.name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const path = /^[\w./-]+$/.test(file) ? file : quote(file);
+  return `${replayVariable}=${token} npx vitest run ${path} -t ${quote(pattern)}`;
+}
+
+function quote(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -13,10 +13,10 @@ vi.mock('../../src/sim/run/run-sim.ts', () => ({
 }));
 
 simTest('a replay unsets its variable', {}, async (repeat) => {
-  const run =
-    'npx vitest run "test/sim/repeat-on-windows.test.ts" -t "a.replay.unsets.its.variable"';
+  const file = 'test/sim/repeat-on-windows.test.ts';
+  const run = (path: string) => `npx vitest run ${path} -t "a.replay.unsets.its.variable"`;
   expect(String(repeat).split('\n  ').slice(1)).toEqual([
-    `cmd: set "LOCKMESH_SIM_REPLAY=TOKEN" & ${run} & set "LOCKMESH_SIM_REPLAY="`,
-    `PowerShell: $env:LOCKMESH_SIM_REPLAY='TOKEN'; ${run}; $env:LOCKMESH_SIM_REPLAY=$null`,
+    `cmd: set "LOCKMESH_SIM_REPLAY=TOKEN" & ${run(`"${file}"`)} & set "LOCKMESH_SIM_REPLAY="`,
+    `PowerShell: $env:LOCKMESH_SIM_REPLAY='TOKEN'; ${run(`'${file}'`)}; $env:LOCKMESH_SIM_REPLAY=$null`,
   ]);
 });
