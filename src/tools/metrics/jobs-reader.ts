@@ -34,17 +34,21 @@ export function jobsReader(parts: PeerParts): () => Promise<JobsReport | null> {
   const client = serviceOf(parts).client(peerWaitMsFor(defaultTimeoutMs));
   const readInstances = instancesReader(client);
   let reading: Promise<JobsReport | null> | undefined;
+  const read = async (): Promise<JobsReport | null> => {
+    const report = await reportJobs(client, selection, readInstances());
+    const { records } = core.driver.node;
+    // Listing the names is slow, so it comes last. Only it includes the expired records.
+    const isKnown = report.total || report.planned || records.size || records.names().length;
+    return isKnown ? report : null;
+  };
   return async () => {
-    const isVoter = lifecycle.state !== 'closed' && mesh.options.voters.includes(options.id);
-    const hasRecords = core.driver.node.records.names().length > 0;
-    if (!isVoter) return null;
-    reading ??= reportJobs(client, selection, readInstances())
+    if (lifecycle.state === 'closed' || !mesh.options.voters.includes(options.id)) return null;
+    reading ??= read()
       .catch(() => null)
       .finally(() => {
         reading = undefined;
       });
-    const report = await reading;
-    return hasRecords || report?.total || report?.planned ? report : null;
+    return await reading;
   };
 }
 

@@ -4,6 +4,7 @@ import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/index.ts';
 import { nodeTimers } from '../../../src/peer/runtime/node-timers.ts';
+import { RecordTable } from '../../../src/protocol/records/record-table.ts';
 import { HistoryRecorder, recordPeer } from '../../../src/sim/index.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { textOf } from '../../support/sources.ts';
@@ -201,6 +202,17 @@ test('each voter reports the last run of a job, even after its peer has closed',
     `last_run_info${labels},ran_on="m",outcome="succeeded"} 1`,
   ]);
   expect(metrics).not.toMatch(/private|token/);
+});
+
+test('a scrape lists the records once', async () => {
+  const { world, peer } = await onePeer();
+  const registry = new Registry();
+  registerMetrics(peer, registry);
+  await world.run(peer.runOnce('result', () => 1, { keep: 60_000 }));
+  const names = vi.spyOn(RecordTable.prototype, 'names');
+  await world.run(registry.metrics());
+  expect(names).toHaveBeenCalledTimes(1);
+  await world.run(peer.close());
 });
 
 test('a peer that was closed on purpose reports no voter as missing', async () => {
