@@ -39,7 +39,7 @@ export class ExitWatches {
 
   /**
    * The voters whose hosts have reset a connection, and accepted none since. A slow process can
-   * reset a connection too, but its host accepts the next one.
+   * reset a connection too, but its host accepts the next one unless its accept queue is full.
    */
   get reset(): ReadonlySet<PeerId> {
     const reset = new Set<PeerId>();
