@@ -92,7 +92,7 @@ export async function bundlePeer(folder: string): Promise<string> {
     input: './src/peer/index.ts',
     platform: 'node',
     external: /^(?!@oxc-project)[@a-z]/,
-    transform: { target: 'node20.19' },
+    transform: { target: 'node26' },
     output: { dir: 'dist/peer' },
   });
   return join(folder, 'dist/peer/index.js');
@@ -106,7 +106,7 @@ export async function bundleCli({ cli, folder }: BuiltRelease): Promise<string> 
     platform: 'node',
     // Only a full build generates built.js, which is part of the trace viewer.
     external: [/^(?!@oxc-project)[@a-z]/, /\/built\.js$/],
-    transform: { target: 'node20.19' },
+    transform: { target: 'node26' },
     output: { dir: 'dist/cli' },
   });
   return join(folder, 'dist/cli/main.js');

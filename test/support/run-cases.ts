@@ -1,6 +1,5 @@
 /** The command-line flags and main loop for a test program with named cases. */
 
-import { spawnSync } from 'node:child_process';
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 
 interface Case {
@@ -23,23 +22,16 @@ export const selectionFlags = {
 } as const;
 
 interface Flags extends Selection {
-  /** The paths of Node programs. */
-  readonly nodes: readonly string[];
   readonly [flag: string]: unknown;
 }
 
-/** @param usage the program's own flags, with `NODE` if it takes the paths of Node programs */
+/** @param usage the program's own flags */
 export function readFlags(usage = '', own: ParseArgsConfig['options'] = {}): Flags {
   const help = `Flags: [--list] [--only TEXT]… ${usage}`.trim();
   try {
-    const { positionals: nodes, values } = parseArgs({
-      allowPositionals: usage.includes('NODE'),
-      options: { ...own, ...selectionFlags },
-    });
+    const { values } = parseArgs({ options: { ...own, ...selectionFlags } });
     if (values.help) printAndExit([help]);
-    const missing = nodes.find((node) => !isNode(node));
-    if (missing !== undefined) throw new Error(`"${missing}" is not a Node executable`);
-    return { ...values, nodes };
+    return values;
   } catch (error) {
     return refuse(`${(error as Error).message}\n${help}`);
   }
@@ -94,10 +86,6 @@ export async function runCases(cases: Cases, selection: Selection): Promise<neve
 export function printAndExit(lines: readonly string[]): never {
   console.log(lines.join('\n'));
   process.exit(0);
-}
-
-export function isNode(path: string): boolean {
-  return /^v\d/.test(spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout);
 }
 
 export function refuse(message: string): never {

@@ -55,7 +55,7 @@ async function compile(
     logLevel: 'silent',
     // An inlined constant would keep its value when a mutant changes it.
     optimization: { inlineConst: false },
-    transform: { target: 'node20.19' },
+    transform: { target: 'node26' },
     treeshake: false,
     write: false,
     output: {

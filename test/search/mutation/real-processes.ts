@@ -50,7 +50,7 @@ export async function withBuild<Result>(
       ],
       logLevel: 'silent',
       transform: {
-        target: 'node20.19',
+        target: 'node26',
         define: { GUARD_SCRIPT: JSON.stringify(guard.output[0].code) },
       },
       output: { dir, format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' },

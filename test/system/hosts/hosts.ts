@@ -13,7 +13,6 @@ export interface Host {
   readonly start: string;
   /** A part of the log that proves that the host is at work. */
   readonly shows?: RegExp;
-  readonly needsNewNode?: true;
 }
 
 const { dependencies } = JSON.parse(readFileSync(join(projectRoot(), 'package.json'), 'utf8'));
@@ -129,16 +128,15 @@ export const hosts: Readonly<Record<string, Host>> = {
     shows: /cluster_mode/,
   },
   'msw 2': { ...msw, project: tools },
-  'msw 3': { ...msw, project: newTools, needsNewNode: true },
+  'msw 3': { ...msw, project: newTools },
   'nock 14': { ...nock, project: tools },
-  'nock 15': { ...nock, project: newTools, needsNewNode: true },
+  'nock 15': { ...nock, project: newTools },
   'global-agent 3': { ...globalAgent, project: tools },
   'global-agent 4': { ...globalAgent, project: newTools },
   HTTP_PROXY: {
     project: plain,
     start: twice(`HTTP_PROXY=${proxy} NODE_USE_ENV_PROXY=1 node intercepted.mjs`),
     shows: refused,
-    needsNewNode: true,
   },
   OpenTelemetry: {
     project: newTools,
@@ -147,7 +145,6 @@ export const hosts: Readonly<Record<string, Host>> = {
       OTEL_METRICS_EXPORTER=none OTEL_LOGS_EXPORTER=none \
       node --require @opentelemetry/auto-instrumentations-node/register intercepted.mjs`),
     shows: /traceId/,
-    needsNewNode: true,
   },
 };
 

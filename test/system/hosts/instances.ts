@@ -19,12 +19,12 @@ const withoutTelemetry = {
   YARN_ENABLE_TELEMETRY: '0',
 };
 
-export async function checkInstances(host: Host, node: string): Promise<void> {
+export async function checkInstances(host: Host): Promise<void> {
   const cwd = install(host.project);
   const folder = mkdtempSync(join(place, 'run-'));
   const env = {
     ...withoutTelemetry,
-    PATH: [join(cwd, 'node_modules/.bin'), dirname(node), process.env.PATH].join(':'),
+    PATH: [join(cwd, 'node_modules/.bin'), dirname(process.execPath), process.env.PATH].join(':'),
     PM2_HOME: join(folder, 'pm2'),
     RUN_FOLDER: folder,
   };

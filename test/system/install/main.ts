@@ -1,12 +1,12 @@
 /**
- * `npm run test:install -- [NODE…]`: installs the package in a temporary directory as a user would,
- * and uses it there with the given Node binaries or the current one. It tests the last commit,
- * needs Git and the npm registry, and stops at the first command that fails. versions.ts tries
- * other package managers, and other versions of the optional peer dependencies.
+ * `npm run test:install`: installs the package in a temporary directory as a user would, and uses
+ * it there. It tests the last commit, needs Git and the npm registry, and stops at the first
+ * command that fails. versions.ts tries other package managers, and other versions of the optional
+ * peer dependencies.
  */
 
 import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { firstLock, programIn, requireTurns } from '../../support/first-lock.ts';
 import { readFlags, select } from '../../support/run-cases.ts';
 import { createProject, fail, place, requireQuietInstall, run } from './place.ts';
@@ -79,9 +79,9 @@ function useMetrics(client: string, other: string): void {
   renameSync(hidden, installed);
 }
 
-function takeLocks(folder: string, node: string): void {
-  run(folder, node, 'take-a-lock.mjs');
-  run(folder, node, 'take-a-lock.cjs');
+function takeLocks(folder: string): void {
+  run(folder, process.execPath, 'take-a-lock.mjs');
+  run(folder, process.execPath, 'take-a-lock.cjs');
 }
 
 function useClone(): void {
@@ -94,7 +94,7 @@ function useClone(): void {
   createProject('git', {});
   requireQuietInstall('git', run('git', 'npm', 'install', `git+file://${join(place, 'clone')}`));
   runCommand('git', 'keygen', /^\w{64}\n/);
-  for (const node of nodes) takeLocks('git', node);
+  takeLocks('git');
 }
 
 function useTarball(): void {
@@ -103,13 +103,11 @@ function useTarball(): void {
   cpSync('test/system/install/user', join(place, 'first-lock'), { recursive: true });
   writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
   run('first-lock', process.execPath, 'no-metrics.mjs');
-  for (const node of nodes) {
-    const path = `PATH=${dirname(resolve(node))}`;
-    requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
-    takeLocks('first-lock', node);
-    run('first-lock', node, 'shared-server.mjs');
-    run('first-lock', node, 'ask-the-command.mjs');
-  }
+  const path = `PATH=${dirname(process.execPath)}`;
+  requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
+  takeLocks('first-lock');
+  run('first-lock', process.execPath, 'shared-server.mjs');
+  run('first-lock', process.execPath, 'ask-the-command.mjs');
 }
 
 function useTools(): void {
@@ -136,10 +134,7 @@ const cases = [
   { name: "README's lines install a tarball, and its program runs", use: useTarball },
   { name: 'the demo, test runners, compilers and bundlers accept the package', use: useTools },
 ];
-const flags = readFlags('[NODE…]');
-const nodes =
-  flags.nodes.length > 0 ? flags.nodes.map((node) => resolve(node)) : [process.execPath];
-const selected = select(cases, flags);
+const selected = select(cases, readFlags());
 run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
 for (const { use } of selected) use();
 console.log('The package can be installed and used');

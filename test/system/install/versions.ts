@@ -1,14 +1,14 @@
 /**
- * `npm run test:versions -- NODE`: installs the package with each package manager, and uses it with
- * the oldest and newest version of each optional peer dependency. NODE is the path of Node 24,
- * which all of them support. It tests the last commit, and needs Git and the npm registry.
+ * `npm run test:versions`: installs the package with each package manager, and uses it with the
+ * oldest and newest version of each optional peer dependency. It tests the last commit, and needs
+ * Git and the npm registry.
  *
  * `latest` is not pinned, because that is what new users get. A release that breaks their installs
  * must fail here.
  */
 
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { firstLock, programIn, requireTurns } from '../../support/first-lock.ts';
 import { readFlags, select } from '../../support/run-cases.ts';
 import {
@@ -44,19 +44,16 @@ const cases = [
   { name: 'other clients: pnpm, Yarn and older npm', use: useOtherClients },
   { name: 'a git URL with pnpm and npm', use: installFromGit },
 ];
-const flags = readFlags('NODE\nNODE is the path of Node 24.');
-const selected = select(cases, flags);
-const node = flags.nodes[0] ?? fail('Pass the path of Node 24: npm run test:versions -- NODE');
+const selected = select(cases, readFlags());
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 const tarball = `./lockmesh-${version}.tgz`;
 const metrics = readFileSync('test/system/install/user/metrics.mts', 'utf8');
 const { PATH } = process.env;
 
-/** The next commands find this client, and the given Node. */
+/** The next commands find this client. */
 function choose(client: keyof typeof clients): void {
-  const folders = [join(place, client, 'node_modules/.bin'), dirname(resolve(node)), PATH];
-  Object.assign(env, { PATH: folders.join(':') });
+  Object.assign(env, { PATH: `${join(place, client, 'node_modules/.bin')}:${PATH}` });
 }
 
 function printVersions(folder: string, packages: object): void {
@@ -156,7 +153,7 @@ function usePeers(): void {
   choose('npm-latest');
   const successor = metrics.replace('prom-client', '@prometheus-io/client');
   for (const [folder, peers] of Object.entries({ newest, oldest })) {
-    installBeside(folder, { ...peers, '@types/node': '24', typescript: '6.0.3' });
+    installBeside(folder, { ...peers, '@types/node': '26', typescript: '6.0.3' });
     runFirstProgram(folder);
     run(folder, 'node_modules/.bin/vitest', 'run', '--testTimeout=60000', 'simulation.test.mts');
     writeFileSync(join(place, folder, 'successor.mts'), successor);

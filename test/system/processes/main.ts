@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { lastRelease, type Release } from '../../support/released.ts';
-import { isNode, printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
+import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { busyService } from './busy/service.ts';
 import type { Case } from './case.ts';
 import { changes } from './changes.ts';
@@ -24,7 +24,7 @@ import { crowd, scenarios } from './scenarios.ts';
 import { soak } from './soak/soak.ts';
 
 const usage = `\
-Usage: npm run test:faults -- [FLAG…] [NODE…]
+Usage: npm run test:faults -- [FLAG…]
 
   --suite NAME    random: all kinds of lock under random faults (the default)
                   kinds: all kinds of lock, without faults
@@ -48,7 +48,6 @@ Usage: npm run test:faults -- [FLAG…] [NODE…]
   --last-release  runs busy on the last release, for comparison
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
   --trace DIR     where real peers without discover record their steps, for lockmesh trace
-  NODE            up to five Node executables, which the processes use in turn
 
 The suites from discovery to crowd create network namespaces, so they need root on Linux.`;
 
@@ -83,24 +82,22 @@ try {
 process.exit(); // a failed run leaves timers
 
 function readFlags(): { runs: Case[]; seed: number; suite: string } {
-  const { positionals: nodes, values } = parseArgs({ allowPositionals: true, options });
+  const { values } = parseArgs({ options });
   const { defaults, help, little, suite, trace, verbose } = values;
   if (help) printAndExit([usage]);
   const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
   const secondsText = values.seconds ?? { kinds: '4', soak: '1800' }[suite] ?? '60';
   const seconds = wholeNumber('--seconds', secondsText, [1, suite === 'soak' ? 7_200 : 600]);
-  assert(nodes.length <= 5, `Give at most five Node executables, received ${nodes.length}`);
-  for (const node of nodes) assert(isNode(node), `"${node}" is not a Node executable`);
   const discovers = /^(discovery|ordinary-day|set-ups|kubernetes|crowd|soak)$/.test(suite);
   assert(trace === undefined || !discovers, `The suite ${suite} records no trace. Remove --trace`);
   const real = (each: MeshCase): Case => {
-    return { name: each.name, run: () => Mesh.run({ ...each, nodes, seed, trace }, each.run) };
+    return { name: each.name, run: () => Mesh.run({ ...each, seed, trace }, each.run) };
   };
   const size = little ? sizes.little : sizes.full;
-  const plan = { times: defaults ? times.defaults : times.short, nodes, isVerbose: verbose };
+  const plan = { times: defaults ? times.defaults : times.short, isVerbose: verbose };
   const suites = new Map([
     ['random', [real(randomFaults(seconds, seed))]],
-    ['kinds', [real(crowd(seconds, Math.max(3, nodes.length)))]],
+    ['kinds', [real(crowd(seconds))]],
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
     ['jobs', [jobWeek(1), jobWeek(2), { ...real(manyJobs), isHeavy: true }]],

@@ -142,10 +142,10 @@ export const scenarios: readonly MeshCase[] = [
 ];
 
 /** All kinds of call at once, in a mesh without faults: no lock, link or memory may be lost. */
-export function crowd(seconds: number, processes: number): MeshCase {
+export function crowd(seconds: number): MeshCase {
   return {
-    name: `every kind of lock, between ${processes} processes with 45 callers each`,
-    voters: [...'abcde'].slice(0, processes),
+    name: 'every kind of lock, between 3 processes with 45 callers each',
+    voters: ['a', 'b', 'c'],
     isDirect: true,
     options: { lease: 10_000 },
     run: async (mesh) => {

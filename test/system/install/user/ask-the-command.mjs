@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { promisify, stripVTControlCharacters } from 'node:util';
+import { promisify } from 'node:util';
 import { createPeer } from 'lockmesh';
 
 const server = createServer().listen(0, '127.0.0.1');
@@ -21,7 +21,6 @@ await peer.acquire('invoice:42');
 const args = ['node_modules/.bin/lockmesh', 'locks', 'invoice:42'];
 const env = { LOCKMESH_URL: url, LOCKMESH_SECRET: secret };
 const { stdout } = await promisify(execFile)(process.execPath, args, { env });
-// Before Node 22.8, `util.styleText` colors pipes too.
-assert.match(stripVTControlCharacters(stdout), /^a has held invoice:42/);
+assert.match(stdout, /^a has held invoice:42/);
 await peer.close();
 server.close();

@@ -26,8 +26,6 @@ export const times: Readonly<Record<'short' | 'defaults', Times>> = {
 export interface Plan {
   readonly times: Times;
   readonly isIpv6?: boolean | undefined;
-  /** The Node programs, which the instances take in turn. */
-  readonly nodes?: readonly string[];
   readonly load?: Setup['load'];
   /** All instances run in single-host mode, with its default `discoveryDelay`. */
   readonly isInFolder?: boolean;
@@ -164,7 +162,7 @@ export class Fleet {
 
   /** Starts an instance, and leaves the DNS as it is. */
   start(host: Host, changed: PeerOptions = {}): Instance {
-    const { nodes = [], load = 'work', isVerbose = false } = this.#plan;
+    const { load = 'work', isVerbose = false } = this.#plan;
     const options = { zone: host.address, ...this.options, ...changed };
     const setup: Setup = {
       options,
@@ -177,9 +175,9 @@ export class Fleet {
       drainMs: this.drainMs,
       isVerbose,
     };
-    const node = nodes[this.#instances.size % nodes.length] ?? process.execPath;
     const launcher = this.#plan.hasHostnames ? withHostname(host) : [];
-    const child = this.site.start(host, [...launcher, node, program, JSON.stringify(setup)], {
+    const command = [...launcher, process.execPath, program, JSON.stringify(setup)];
+    const child = this.site.start(host, command, {
       stdio: ['ignore', 'inherit', 'pipe'],
       detached: load !== 'idle', // a crowd would leave no share of the processor to other programs
     });
