@@ -10,6 +10,12 @@ import type { Stamp } from './ids.ts';
  */
 export const recordValueBytesMax = 90_000;
 
+/**
+ * Size to which an existing record may always grow. A job's main record is smaller, so a full voter
+ * never stops an existing job.
+ */
+export const smallBytesMax = 4_096;
+
 /** Maximum number of slots in one COPY message. */
 export const copySlotsMax = 1_000;
 

@@ -70,6 +70,8 @@ export interface LastRun {
   readonly priorFire?: number | undefined;
   /** The latest due time after this run that was reported as missed (rule 15.31). */
   readonly missed?: number | undefined;
+  /** Earlier occurrences and the latest error. No value makes a record invalid (rule 15.39). */
+  readonly recent?: unknown;
 }
 
 export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
@@ -106,4 +108,5 @@ export const isLastRun: Shape<LastRun> = objectOf<LastRun>({
   hasExtraAttempt: orAbsent(isFlag),
   priorFire: orAbsent(isAmount),
   missed: orAbsent(isAmount),
+  recent: (_): _ is unknown => true,
 });

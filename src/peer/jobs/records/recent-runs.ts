@@ -1,39 +1,27 @@
-/** Lists a schedule's recent occurrences, for the monitoring tools only. */
+/** Tracks a schedule's recent occurrences and latest error, for monitoring only (rule 15.39). */
 
-import { healthAfter } from './job-health.ts';
-import type { LastRun, RunOutcome } from './last-run.ts';
+import { redact } from '../../api/redact.ts';
+import type { LastRun } from './last-run.ts';
+import {
+  formatOccurrences,
+  parseOccurrences,
+  type RecentOccurrence,
+  recentOf,
+  type SkippedOccurrences,
+  type StoredRecent,
+} from './recent-run-format.ts';
 
-/**
- * - `overlap`: the previous run was still in progress.
- * - `unavailable`: no instance was running, or none could start the run in time.
- * - `unknown`: a different mesh may have run it.
- */
-export type SkipReason = 'overlap' | 'unavailable' | 'unknown';
-
-/** A due time that had at least one attempt. */
-export interface StartedOccurrence {
-  readonly due: number;
-  /** The outcome of the last attempt; `null` if it has not reported its end. */
-  readonly outcome: RunOutcome | null;
-  readonly attempts: number;
-  /** The duration of the last attempt; `null` if it is unknown, or the attempt has not ended. */
-  readonly durationMs: number | null;
-}
-
-/** The consecutive due times from `firstDue` to `due`, which were skipped for the same reason. */
-export interface SkippedOccurrences {
-  readonly due: number;
-  readonly outcome: 'skipped';
-  readonly firstDue: number;
-  readonly reason: SkipReason;
-}
-
-export type RecentOccurrence = StartedOccurrence | SkippedOccurrences;
+export type {
+  RecentOccurrence,
+  SkippedOccurrences,
+  SkipReason,
+  StartedOccurrence,
+} from './recent-run-format.ts';
 
 export interface LatestError {
   /** The redacted and truncated message. */
   readonly message: string;
-  /** End time of the failed attempt. */
+  /** End time of the failed attempt, or its start time if its duration is unknown. */
   readonly at: number;
 }
 
@@ -46,14 +34,75 @@ export interface RecentRuns {
 
 /** Returns the recent occurrences, including the run itself. */
 export function recentRuns(run: LastRun): RecentRuns {
-  const { attempt, end, fire, startedAt } = run;
-  if (attempt === undefined || typeof fire !== 'number') {
-    return { occurrences: [], latestError: null };
-  }
-  const durationMs = end === null || end.isDurationUnknown ? null : end.afterMs;
-  const message = end && healthAfter(run).lastError;
+  const error = errorAfter(run);
   return {
-    occurrences: [{ due: fire, outcome: end?.outcome ?? null, attempts: attempt, durationMs }],
-    latestError: message ? { message, at: startedAt + end.afterMs } : null,
+    occurrences: occurrencesOf(run),
+    latestError: error && { message: redact(error.message), at: error.at },
   };
+}
+
+/** Returns the recent occurrences, newest first, including the run itself. */
+export function occurrencesOf(run: LastRun | null): RecentOccurrence[] {
+  if (run?.attempt === undefined || typeof run.fire !== 'number') return [];
+  const { attempt: attempts, end, fire: due } = run;
+  const durationMs = !end || end.isDurationUnknown ? null : end.afterMs;
+  const others = parseOccurrences(recentOf(run).list);
+  // Only the skips that were reported after the run are newer.
+  const older = others.findIndex((it) => it.outcome !== 'skipped' || it.due < due);
+  const own = { due, outcome: end?.outcome ?? null, attempts, durationMs };
+  return others.toSpliced(older < 0 ? others.length : older, 0, own);
+}
+
+/**
+ * Returns the value to store with an attempt that follows `last`.
+ *
+ * @param earlier the occurrences before the attempt's own
+ */
+export function recentAfter(
+  last: LastRun | null,
+  earlier: readonly RecentOccurrence[],
+): StoredRecent | undefined {
+  const error = last && errorAfter(last);
+  if (earlier.length === 0 && error === null) return undefined;
+  const isInPrior = last?.end?.outcome === 'failed';
+  return {
+    list: formatOccurrences(earlier),
+    errorAt: error?.at,
+    error: isInPrior ? undefined : error?.message,
+  };
+}
+
+/** Returns the value to store with `run`, once later due times have been skipped. */
+export function recentWithSkips(run: LastRun, skips: readonly SkippedOccurrences[]): StoredRecent {
+  const recent = recentOf(run);
+  const occurrences = withSkips(parseOccurrences(recent.list), skips, run);
+  return { ...recent, list: formatOccurrences(occurrences) };
+}
+
+/** Adds skips, which are given oldest first. A series with one reason stays one entry. */
+export function withSkips(
+  occurrences: readonly RecentOccurrence[],
+  skips: readonly SkippedOccurrences[],
+  last: LastRun | null,
+): readonly RecentOccurrence[] {
+  const list = [...occurrences];
+  for (const skip of skips) {
+    const [newest] = list;
+    // A series that precedes the last run has ended.
+    const isSeries =
+      newest?.outcome === 'skipped' &&
+      newest.reason === skip.reason &&
+      newest.due > Number(last?.fire);
+    if (isSeries) list[0] = { ...skip, firstDue: newest.firstDue };
+    else list.unshift(skip);
+  }
+  return list;
+}
+
+function errorAfter(run: LastRun): LatestError | null {
+  const { attempt, end, prior, startedAt } = run;
+  if (attempt === undefined) return null;
+  if (end?.error) return { message: end.error, at: startedAt + end.afterMs };
+  const { error: message = prior?.lastError, errorAt: at } = recentOf(run);
+  return message === undefined || at === undefined ? null : { message, at };
 }

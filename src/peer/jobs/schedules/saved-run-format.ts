@@ -3,6 +3,7 @@
 import { describeValue } from '../../api/words.ts';
 import { isCount, isTime, objectOf, orNull } from '../../codec/shapes.ts';
 import { isLastRun, type LastRun } from '../records/last-run.ts';
+import { withValidRecent } from '../records/recent-run-format.ts';
 
 export interface SavedRun {
   /** The latest sequence number that the writer read under the job's lock, plus one. */
@@ -34,7 +35,7 @@ const isSavedRun = objectOf<SavedRun>({
 });
 
 export function formatSavedRun({ sequence, token, savedAt, run }: SavedRun): string {
-  return `${JSON.stringify({ version, sequence, token, savedAt, run })}\n`;
+  return `${JSON.stringify({ version, sequence, token, savedAt, run: withValidRecent(run) })}\n`;
 }
 
 /**

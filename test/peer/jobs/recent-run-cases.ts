@@ -1,0 +1,169 @@
+/**
+ * What a schedule's record shows of its recent runs (rule 15.39). The cases do not use Vitest, so
+ * that the mutation runner can run them too.
+ */
+
+import { deepStrictEqual, ok } from 'node:assert';
+import type { Peer } from '../../../src/peer/api/peer.ts';
+import type { LastRun } from '../../../src/peer/jobs/records/last-run.ts';
+import { recentRuns } from '../../../src/peer/jobs/records/recent-runs.ts';
+import { RecordAccess } from '../../../src/peer/jobs/records/record-access.ts';
+import { defaultLimits } from '../../../src/protocol/model/options.ts';
+import { sizeOf, smallBytesMax } from '../../../src/protocol/model/record.ts';
+import { failureIn } from '../../search/mutation/search.ts';
+import { meshOfThree, type World } from '../../support/world.ts';
+
+const minute = 60_000;
+
+interface Stage {
+  readonly world: World;
+  readonly a: Peer;
+  readonly b: Peer;
+  /** The schedule's writes so far. */
+  readonly writes: readonly { readonly run: LastRun; readonly size: number }[];
+  /** Returns the number of a due time. The first is 1. */
+  numberOf(due: number | Date): number;
+  /** Advances to 30 s after a due time. */
+  pass(number: number): Promise<unknown>;
+  /** Describes the last write's occurrences, oldest first. */
+  story(): string[];
+}
+
+/** Plays a case on three peers, and watches what they write. */
+async function onStage(play: (stage: Stage) => Promise<void>): Promise<void> {
+  const { world, a, b } = await meshOfThree();
+  const wall = (): number => world.wallAtZero + world.now;
+  const zero = Math.floor(wall() / minute) * minute;
+  const numberOf = (due: number | Date): number => (+due - zero) / minute;
+  const pass = (number: number) => world.advance(zero + (number + 0.5) * minute - wall());
+  const writes: Stage['writes'][number][] = [];
+  const story = (): string[] =>
+    recentRuns(lastOf(writes).run)
+      .occurrences.toReversed()
+      .map((it) =>
+        it.outcome === 'skipped'
+          ? `${numberOf(it.firstDue)}-${numberOf(it.due)} ${it.reason}`
+          : `${numberOf(it.due)} ${it.outcome} #${it.attempts}`,
+      );
+  const { writeThroughClose } = RecordAccess.prototype;
+  RecordAccess.prototype.writeThroughClose = function (lock, name, content) {
+    if (name.startsWith('lockmesh:last:')) {
+      writes.push({ run: JSON.parse(content.value), size: sizeOf(name, content) });
+    }
+    return writeThroughClose.call(this, lock, name, content);
+  };
+  try {
+    await play({ world, a, b, writes, numberOf, pass, story });
+  } finally {
+    RecordAccess.prototype.writeThroughClose = writeThroughClose;
+  }
+}
+
+function lastOf<T>(list: readonly T[]): T {
+  const last = list.at(-1);
+  ok(last !== undefined);
+  return last;
+}
+
+/** Runs a job that always fails until its list is full, and returns its largest record. */
+async function largestRecord(name: string, message: string): Promise<Stage['writes'][number]> {
+  let bySize: Stage['writes'] = [];
+  await onStage(async ({ a, pass, writes }) => {
+    a.schedule(name, minute, () => Promise.reject(new Error(message)));
+    await pass(11);
+    bySize = writes.toSorted((one, other) => one.size - other.size);
+  });
+  return lastOf(bySize);
+}
+
+export const recentRunCases: Readonly<Record<string, () => Promise<void>>> = {
+  'failures, skips and the latest error outlast a success and a takeover': () =>
+    onStage(async ({ a, b, numberOf, pass, story, writes }) => {
+      const work = ({ due }: { due: Date }): void => {
+        if (numberOf(due) === 2) throw new Error('No reply from postgres://app:hunter2@db');
+      };
+      const job = a.schedule('job', minute, work, { retries: 1, catchUp: 0 });
+      await pass(2);
+      const { end, startedAt } = lastOf(writes).run;
+      await job.stop();
+      await pass(4);
+      b.schedule('job', minute, work, { catchUp: 0 });
+      await pass(6);
+      deepStrictEqual(story(), [
+        '1 succeeded #1',
+        '2 failed #2',
+        '3-4 unavailable',
+        '5 succeeded #1',
+        '6 succeeded #1',
+      ]);
+      deepStrictEqual(recentRuns(lastOf(writes).run).latestError, {
+        message: 'No reply from postgres://app:…@db',
+        at: startedAt + Number(end?.afterMs),
+      });
+    }),
+
+  'the list keeps ten occurrences, with two writes for each': () =>
+    onStage(async ({ a, pass, story, writes }) => {
+      a.schedule('job', minute, () => {});
+      await pass(12);
+      const expected = Array.from({ length: 10 }, (_, at) => `${at + 3} succeeded #1`);
+      deepStrictEqual([story(), writes.length], [expected, 24]);
+    }),
+
+  'the due times during a long run are listed as an overlap': () =>
+    onStage(async ({ a, numberOf, pass, story, writes }) => {
+      let finish = (): void => {};
+      const slow = new Promise<void>((resolve) => {
+        finish = resolve;
+      });
+      a.schedule('job', minute, ({ due }) => numberOf(due) === 1 && slow);
+      await pass(4);
+      deepStrictEqual(story(), ['1 null #1']);
+      finish();
+      await pass(5);
+      deepStrictEqual(story(), [
+        '1 succeeded #1',
+        '2-3 overlap',
+        '4 succeeded #1',
+        '5 succeeded #1',
+      ]);
+      const oldest = lastOf(recentRuns(lastOf(writes).run).occurrences);
+      deepStrictEqual(oldest, { ...oldest, durationMs: writes[1]?.run.end?.afterMs });
+    }),
+
+  'a series of skips is one entry, and a manual run takes its due time out': () =>
+    onStage(async ({ a, pass, story, world }) => {
+      const schedule = () => a.schedule('job', minute, () => {}, { catchUp: 0 });
+      let job = schedule();
+      await pass(1);
+      for (const number of [3, 5]) {
+        await job.stop();
+        await pass(number);
+        job = schedule();
+        await world.advance(12_000);
+      }
+      deepStrictEqual(story(), ['1 succeeded #1', '2-5 unavailable']);
+      await world.run(job.run(), 1_000);
+      deepStrictEqual(story(), ['1 succeeded #1', '2-4 unavailable', '5 succeeded #1']);
+    }),
+
+  'a record with the longest name has room for a full list and long errors': async () => {
+    const { run, size } = await largestRecord('n'.repeat(1_010), 'a "long" line\n'.repeat(99));
+    deepStrictEqual(recentRuns(run).occurrences.length, 10);
+    ok(size <= smallBytesMax, `${size} bytes`);
+  },
+
+  'the list never makes a record too large for a full voter': async () => {
+    // JSON needs six characters for each of these control characters.
+    const { size } = await largestRecord('n'.repeat(650), '\x01'.repeat(200));
+    ok(size <= smallBytesMax, `${size} bytes`);
+  },
+
+  '20,000 schedules with full lists fit beside the largest share of results': async () => {
+    const { run, size } = await largestRecord('n'.repeat(100), 'e'.repeat(200));
+    deepStrictEqual(recentRuns(run).occurrences.length, 10);
+    ok(20_000 * size <= defaultLimits.recordBytesMax / 2, `${size} bytes`);
+  },
+};
+
+export const failureOf: ReturnType<typeof failureIn> = failureIn(recentRunCases);
