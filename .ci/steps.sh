@@ -49,23 +49,8 @@ with_low_priority() {
   "$@"
 }
 
-# The simulator needs about a third less CPU time on Node 26 than on Node 20.
-step_on_node_26() {
-  PATH="$directory/26/bin:$PATH" step "$@"
-}
-
-# Installs these Node versions, and puts their paths into $nodes.
-install_nodes() {
-  nodes=()
-  for version in "$@"; do
-    from_conda "$version" "nodejs=$version"
-    nodes+=("$directory/$version/bin/node")
-  done
-}
-
-# Installs every supported Node version, and the third-party programs that the tests start.
+# Installs the third-party programs that the tests start.
 install_programs() {
-  install_nodes 20.19.3 22.3 24 26
   from_debian curl mariadb-client-core mariadb-server-core nginx-light pgbouncer prometheus systemd
   from_conda compose docker-compose
   from_conda deno deno=2.8

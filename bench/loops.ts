@@ -25,7 +25,7 @@ export async function runInFlight(
   const pairMs = new Column();
   let keys = 0;
   const loop = async (): Promise<void> => {
-    for (let now = clockMs(); now < untilMs && keys < pairsMax; ) {
+    for (let now = clockMs(); now < untilMs && keys < pairsMax;) {
       keys += 1;
       const lock = await client.acquire(`${prefix}:${keys}`);
       acquireMs.push(clockMs() - now);

@@ -32,12 +32,7 @@ export interface System {
 }
 
 export type Need =
-  | 'flock'
-  | 'redis-server'
-  | 'ioredis'
-  | 'proper-lockfile'
-  | 'redis-semaphore'
-  | 'redlock';
+  'flock' | 'redis-server' | 'ioredis' | 'proper-lockfile' | 'redis-semaphore' | 'redlock';
 
 const many = 10_000;
 

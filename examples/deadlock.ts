@@ -27,7 +27,7 @@ await Promise.all([a.close(), b.close(), c.close()]);
 rmSync(discover, { recursive: true });
 
 async function transfer(peer: Peer, from: string, to: string): Promise<void> {
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     try {
       isDone = await peer.withLock(from, async (lock) => {
         await new Promise((resolve) => setTimeout(resolve, 50));

@@ -36,6 +36,6 @@ await build({
   },
   treeshake: false,
   checks: { pluginTimings: false },
-  transform: { target: 'node20.19' },
+  transform: { target: 'node26' },
   output: { dir: 'dist', preserveModules: true, preserveModulesRoot: '.' },
 });

@@ -5,10 +5,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { compileFunction } from 'node:vm';
 import * as client from 'prom-client';
-import { build } from 'rolldown';
 import ts from 'typescript';
 
 /** Returns the Markdown of each list page, keyed by file name. */
@@ -70,8 +67,8 @@ async function metrics() {
     'src/tools/metrics/gauges.ts',
   ];
   const registry = new client.Registry();
-  const instruments = (await load(instrumentsPath)).createInstruments(registry, client);
-  (await load(gaugesPath)).registerGauges(registry, client, new Map());
+  const instruments = (await import(`../${instrumentsPath}`)).createInstruments(registry, client);
+  (await import(`../${gaugesPath}`)).registerGauges(registry, client, new Map());
   const { Instruments, PeerLabels } = declarationsIn(instrumentsPath);
   const gauges = initializerOf(declarationsIn(gaugesPath).readings).properties;
   const notes = new Map([
@@ -116,17 +113,4 @@ function byName(nodes) {
 
 function initializerOf(constant) {
   return constant.declarationList.declarations[0].initializer;
-}
-
-/**
- * Bundles and runs a source file, and returns its exports. Node 20 cannot import TypeScript, and
- * `dist` may be stale.
- */
-async function load(input) {
-  const output = { format: 'cjs', codeSplitting: false };
-  const built = await build({ input, output, platform: 'node', write: false });
-  const run = compileFunction(built.output[0].code, ['exports', 'require']);
-  const exported = {};
-  run(exported, createRequire(import.meta.url));
-  return exported;
 }

@@ -3,12 +3,12 @@
  * schedule or worker. Copy this file into your project, and set it up once:
  *
  *     const contextManager = new AsyncLocalStorageContextManager();
- *     provider.register({ contextManager }); // or pass it to NodeSDK
+ *     context.setGlobalContextManager(contextManager.enable()); // or pass it to NodeSDK
  *     traceLocks(trace.getTracer('lockmesh'));
  *     traceRuns(trace.getTracer('lockmesh'), contextManager);
  *
  * The context manager makes the spans inside a job, such as its queries, children of the run. It
- * needs the `attach` method, which @opentelemetry/context-async-hooks 2.12 has.
+ * needs the `attach` method, which @opentelemetry/context-async-hooks has since 2.12.
  *
  * lockmesh publishes each request on `tracingChannel('lockmesh:acquire')`. The span ends when the
  * lock is granted or the request fails. A request that is canceled by `peer.close()` does not get

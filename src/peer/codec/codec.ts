@@ -13,8 +13,7 @@ import { types } from 'node:util';
 import { Packr, Unpackr } from './msgpack.ts';
 
 export type Decoded =
-  | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly error: string };
 
 /** Maximum nesting depth of arrays and maps. The outermost level counts as 1. */
 export const depthMax = 8;

@@ -150,7 +150,7 @@ export class MeshElection extends CheckedEmitter implements Election {
       return work(term);
     };
     try {
-      for (let briefCount = 0; ; ) {
+      for (let briefCount = 0; ;) {
         const outcome = await campaign.lead(announced);
         if (outcome.state === 'returned') return outcome.value;
         if (outcome.state === 'threw') throw outcome.error;

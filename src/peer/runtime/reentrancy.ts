@@ -80,7 +80,7 @@ export async function runHolding<T>(
  */
 function innermost(): Scope | undefined {
   const head: Pick<Scope, 'outer'> = { outer: scopes.getStore() };
-  for (let inner = head; inner.outer !== undefined; ) {
+  for (let inner = head; inner.outer !== undefined;) {
     if (inner.outer.lock === null) inner.outer = inner.outer.outer;
     else inner = inner.outer;
   }

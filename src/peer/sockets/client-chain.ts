@@ -7,7 +7,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { TLSSocket } from 'node:tls';
+import { type SecureContextOptions, TLSSocket } from 'node:tls';
 import type { TlsOptions } from '../api/options.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { parseDate, wallNow } from '../runtime/node-runtime.ts';
@@ -53,7 +53,7 @@ export function faultOfClient(
  * complete chain, for example if the client sends its certificates out of order.
  */
 function trustsOnly(caCertificates: readonly X509Certificate[], socket: TLSSocket): boolean {
-  const { ca, pfx } = Reflect.get(socket, 'server') ?? {};
+  const { ca, pfx } = (socket.server ?? {}) as SecureContextOptions;
   // A PFX file, or the context for a different server name, may add more CAs.
   if (pfx || Reflect.get(socket, '_SNICallback') !== null) return false;
   const trusted = readCaCertificates(ca);

@@ -92,7 +92,7 @@ export class Transfers {
 
   #takeSlots(names: string[]): RecordSlot[] {
     const slots: RecordSlot[] = [];
-    for (let bytes = 0; bytes < copyBytes && slots.length < copySlotsMax; ) {
+    for (let bytes = 0; bytes < copyBytes && slots.length < copySlotsMax;) {
       const name = names.pop();
       if (name === undefined) break;
       const slot = this.#parts.table.get(name);

@@ -12,8 +12,7 @@ import { type FieldSink, type FieldSource, integerMax } from './fields.ts';
 import { type Layout, layouts } from './layouts.ts';
 
 export type ParseResult =
-  | { readonly ok: true; readonly frame: Frame }
-  | { readonly ok: false; readonly error: string };
+  { readonly ok: true; readonly frame: Frame } | { readonly ok: false; readonly error: string };
 
 const messagesMax = 100_000;
 

@@ -5,12 +5,7 @@ import { type HistoryOperation, isGranted, isShared } from './operation.ts';
 
 /** The name of a model. For a semaphore, it includes the number of permits, as in `semaphore:3`. */
 export type HistoryModelName =
-  | 'exclusive'
-  | 'fenced'
-  | 'shared'
-  | 'shared-fenced'
-  | `semaphore:${number}`
-  | 'tokens';
+  'exclusive' | 'fenced' | 'shared' | 'shared-fenced' | `semaphore:${number}` | 'tokens';
 
 /** The model that a history is checked against. */
 export interface HistoryModel {

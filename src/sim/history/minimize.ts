@@ -36,7 +36,7 @@ export class Minimizer {
     const holds = [...holdsOf(this.moves)];
     for (let size = Math.ceil(holds.length / 2); holds.length > 1; size = Math.max(1, size >> 1)) {
       const countBefore = holds.length;
-      for (let from = 0; from < holds.length; ) {
+      for (let from = 0; from < holds.length;) {
         const chunk = new Set(holds.slice(from, from + size));
         if (this.#tryDrop(({ hold }) => chunk.has(hold))) {
           this.#dropLaterCalls();

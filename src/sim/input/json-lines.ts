@@ -14,8 +14,7 @@ export interface JsonLine {
 }
 
 export type ParsedLine =
-  | { readonly ok: true; readonly value: unknown }
-  | { readonly ok: false; readonly problem: string };
+  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly problem: string };
 
 export function linesOf(text: string): readonly JsonLine[] {
   return text.split(/\r\n?|\n/).map((line, index) => ({ number: index + 1, text: line.trim() }));

@@ -237,7 +237,9 @@ function inheritedFrom({ referrer, referrerPolicy, url }: Request): RequestInit 
 
 /** Creates a blob that takes no real time to read. Node 20 cannot redirect a `Buffer` body. */
 function blobOf(bytes: Buffer): Blob {
-  return Object.assign(new Blob([bytes]), { stream: () => new Response(bytes).body });
+  return Object.assign(new Blob([bytes as Buffer<ArrayBuffer>]), {
+    stream: () => new Response(bytes).body,
+  });
 }
 
 /** Reads a whole request body. Adds the type of a blob or a form to `headers`. */

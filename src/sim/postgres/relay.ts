@@ -152,7 +152,7 @@ export class PostgresRelay {
     // The server itself resolves a deadlock, or a wait for a foreign session such as autovacuum.
     const stuck = new Set(idle.map(({ pid }) => pid));
     stuck.delete(0);
-    for (let size = -1; size < stuck.size; ) {
+    for (let size = -1; size < stuck.size;) {
       size = stuck.size;
       for (const { blockers, pid } of rows)
         if (blockers.length > 0 && blockers.every((other) => stuck.has(other))) stuck.add(pid);

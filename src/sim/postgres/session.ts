@@ -101,7 +101,7 @@ export class Session {
   #connect(): Socket {
     const { host, port } = this.#address;
     return connect({ host, port, noDelay: true })
-      .on('data', (bytes) => this.#onData(bytes))
+      .on('data', (bytes: Buffer) => this.#onData(bytes))
       .on('error', ({ code }: NodeJS.ErrnoException) => {
         if (this.pid === 0 && code !== 'ECONNRESET' && code !== 'EPIPE')
           this.problem = `Cannot reach PostgreSQL at ${host}:${port} (${code}). Start the server`;

@@ -20,7 +20,7 @@ export async function shrinkList<Item>(
   let size = Math.ceil(left.length / 2);
   while (left.length > 0 && tries < triesMax) {
     let isSmaller = false;
-    for (let from = 0; from < left.length && tries < triesMax; ) {
+    for (let from = 0; from < left.length && tries < triesMax;) {
       const rest = [...left.slice(0, from), ...left.slice(from + size)];
       tries += 1;
       if (await happens(rest)) {

@@ -17,13 +17,7 @@ export interface Parcel {
 
 /** The ways in which a `hostile` fault can affect a message. */
 export type Mishap =
-  | 'lost'
-  | 'repeated'
-  | 'reordered'
-  | 'corrupted'
-  | 'truncated'
-  | 'oversized'
-  | 'replayed';
+  'lost' | 'repeated' | 'reordered' | 'corrupted' | 'truncated' | 'oversized' | 'replayed';
 
 /** The probability of each message fault, in parts per million. */
 export type Hostility = Readonly<Partial<Record<Mishap, number>>>;

@@ -1,7 +1,7 @@
 /** Decides which HTTP requests may access the dashboard. */
 
 import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { PageHandler, PageOptions } from '../../peer/api/page.ts';
 import { Guesses } from './guesses.ts';
 
@@ -81,8 +81,7 @@ export class Guard {
  * affect this. Later listeners are allowed, because shutdown libraries add one to count requests.
  */
 function isServedBy(handler: PageHandler | undefined, { socket }: IncomingMessage): boolean {
-  const server: Server | undefined = Reflect.get(socket, 'server');
-  return handler !== undefined && server?.listeners('request')[0] === handler;
+  return handler !== undefined && socket.server?.listeners('request')[0] === handler;
 }
 
 function isLocal({ headers, httpVersion, socket }: IncomingMessage): boolean {

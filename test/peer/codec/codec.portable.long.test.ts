@@ -2,7 +2,7 @@
  * The codec round-trips plain values, and rejects all other input without throwing.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Unpackr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
 import { decode, depthMax, encode } from '../../../src/peer/codec/codec.ts';

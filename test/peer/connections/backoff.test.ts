@@ -2,7 +2,7 @@
  * The delay before a redial.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type RedialReason, redialDelayMs } from '../../../src/peer/connections/backoff.ts';
 

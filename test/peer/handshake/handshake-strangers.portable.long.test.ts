@@ -2,7 +2,7 @@
  * The handshake with unauthenticated clients: replayed, reflected, modified and malformed messages.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../../src/peer/codec/codec.ts';
 import { DialerHandshake, ListenerHandshake } from '../../../src/peer/handshake/handshake.ts';

@@ -1,6 +1,6 @@
 /** A job's due times are recorded exactly and compactly (rule 15.3). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withTime } from '../../../src/peer/jobs/singletons/due-times.ts';
 import { due } from './job-world.ts';

@@ -157,7 +157,7 @@ test('after an event loop pause, a timer fires only once the sockets were read',
   const read = once(far, 'data').then(() => order.push('read'));
   const rung = ring(1).then(() => order.push('rung'));
   near.write('answer');
-  for (const end = runtime.monotonic() + 20; runtime.monotonic() < end; );
+  for (const end = runtime.monotonic() + 20; runtime.monotonic() < end;);
   await Promise.all([read, rung]);
   expect(order).toEqual(['read', 'rung']);
   near.destroy();
@@ -175,7 +175,7 @@ test('a timer that is canceled while it waits for the sockets does not fire', as
       timer.cancel();
       resolve();
     }, 1);
-    for (const end = runtime.monotonic() + 20; runtime.monotonic() < end; );
+    for (const end = runtime.monotonic() + 20; runtime.monotonic() < end;);
   });
   await ring(1);
   expect(rang).toBe(false);

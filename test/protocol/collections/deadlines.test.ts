@@ -1,6 +1,6 @@
 /** Compares the deadline heap with a sorted list. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Deadlines } from '../../../src/protocol/collections/deadlines.ts';
 

@@ -1,6 +1,6 @@
 /** Compares `Table` with `Map` under random insertions and deletions. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Table } from '../../../src/protocol/collections/table.ts';
 

@@ -1,7 +1,7 @@
 /** Tests claim order and cached locks in a single-peer mesh (rules 5.2, 8.2, 8.5). */
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nextInLine } from '../../../src/protocol/coordinator/claim-queues.ts';
 import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../../src/protocol/index.ts';

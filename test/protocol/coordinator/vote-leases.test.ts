@@ -1,6 +1,6 @@
 /** Tests how long a coordinator counts a vote (rules 6.4 and 6.5). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { CastVote } from '../../../src/protocol/coordinator/round.ts';
 import { type SessionId, VoteLeases } from '../../../src/protocol/coordinator/vote-leases.ts';

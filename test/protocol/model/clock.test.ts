@@ -1,6 +1,6 @@
 /** The hybrid clock and its stamps. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   aheadMs,

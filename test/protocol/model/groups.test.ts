@@ -1,6 +1,6 @@
 /** Tests how names are assigned to voter groups, and how the groups are counted. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countGroups, groupsWithout } from '../../../src/peer/status/group-counts.ts';
 import { type Groups, quorumOfAllGroups } from '../../../src/protocol/model/groups.ts';

@@ -1,6 +1,6 @@
 /** Compares the character-by-character ID checks with the regular expressions that define IDs. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   incarnation,

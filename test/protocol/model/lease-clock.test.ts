@@ -1,6 +1,6 @@
 /** Tests the clock that a coordinator uses to measure its leases (rule 6.7). */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { timeMs, wallMs } from '../../../src/protocol/model/ids.ts';
 import type { Time } from '../../../src/protocol/model/input.ts';

@@ -1,6 +1,6 @@
 /** Tests conflicts between claims, their priority order, and the validation of names. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type PeerId, peerId, stamp } from '../../../src/protocol/model/ids.ts';
 import type { Patience, Resource } from '../../../src/protocol/model/message.ts';

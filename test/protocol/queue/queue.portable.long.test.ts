@@ -1,6 +1,6 @@
 /** Compares the queue with two arrays: the ranked places, and the waiting places. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nextConflicting, Place, Queue } from '../../../src/protocol/queue/queue.ts';
 

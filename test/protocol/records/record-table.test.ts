@@ -1,6 +1,6 @@
 /** Tests that a peer keeps each name's latest record until it expires, within the limits. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   type Limits,

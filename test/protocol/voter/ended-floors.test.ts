@@ -1,6 +1,6 @@
 /** Tests that bucketed floors are never too small, use bounded memory, and survive a snapshot. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stamp } from '../../../src/protocol/model/ids.ts';
 import type { Mode } from '../../../src/protocol/model/message.ts';

@@ -4,7 +4,7 @@
  * small.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stamp } from '../../../src/protocol/model/ids.ts';
 import {

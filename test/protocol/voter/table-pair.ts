@@ -1,6 +1,6 @@
 /** Applies the same steps to a voter's queues and to a plain list, which is the reference model. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import {
   incarnation,

@@ -1,6 +1,6 @@
 /** Tests that no non-blocking claim waits for a holder at a voter, and that the check is cheap. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../src/protocol/index.ts';
 import { conflicts, downgradeToShared } from '../../../src/protocol/model/resources.ts';

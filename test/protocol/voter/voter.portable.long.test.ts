@@ -1,7 +1,7 @@
 /** Checks that `Voter` casts the same votes as a naive model, for any sequence of messages. */
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   generation,

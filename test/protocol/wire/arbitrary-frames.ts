@@ -1,6 +1,6 @@
 /** Generates arbitrary valid frames for property tests. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type Frame,
   generation,

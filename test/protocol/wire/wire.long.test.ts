@@ -1,6 +1,6 @@
 /** Tests that frames survive encoding and parsing, and that no input makes the parser throw. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Unpackr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../../src/peer/codec/codec.ts';

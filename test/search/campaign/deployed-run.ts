@@ -228,7 +228,7 @@ export class DeployedRun extends JudgedRun {
   async promptly(work: Promise<unknown>): Promise<void> {
     let isDone = false;
     const watch = async (): Promise<void> => {
-      for (let ms = promptMs; ms >= 1 && !isDone; ) {
+      for (let ms = promptMs; ms >= 1 && !isDone;) {
         await this.sim.sleep(ms);
         ms = this.platformEffects.endedAt + promptMs - this.sim.now;
       }

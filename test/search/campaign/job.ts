@@ -9,13 +9,7 @@ import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';
  * `due or nothing`, every second node passes the due time, as in a deploy that adds it.
  */
 export type JobKind =
-  | 'due'
-  | 'text'
-  | 'coordinator'
-  | 'nothing'
-  | 'new Date()'
-  | 'interval'
-  | 'due or nothing';
+  'due' | 'text' | 'coordinator' | 'nothing' | 'new Date()' | 'interval' | 'due or nothing';
 
 export interface JobPlan {
   readonly name?: string;

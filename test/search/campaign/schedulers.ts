@@ -134,7 +134,7 @@ export class Schedulers {
     const habit = isInterval ? 'one' : sim.random.pick(['all', 'one', 'none'] as const);
     const dueAfter = (time: number): number => time - ((time - phaseMs) % periodMs) + periodMs;
     const firstDue = dueAfter(isInterval ? wall() : Math.max(wall(), this.#beginsAt));
-    for (let due = firstDue; due <= this.#lastDue; ) {
+    for (let due = firstDue; due <= this.#lastDue;) {
       if (wall() < due) await sleep(due - wall() + 3 * random());
       if (signal.aborted || due > this.#lastDue) return;
       if (wall() < due) continue;

@@ -16,11 +16,7 @@ type Voter = 'x' | 'y' | 'z';
 
 /** What happens during the fault. A crashed host restarts, and a dead one stays off and listed. */
 export type FaultEvent =
-  | `${'restart' | 'crash'} ${Voter}`
-  | `${'restart' | 'replace'} all`
-  | 'nothing'
-  | 'add'
-  | 'x dies';
+  `${'restart' | 'crash'} ${Voter}` | `${'restart' | 'replace'} all` | 'nothing' | 'add' | 'x dies';
 
 export interface LastingFault {
   readonly name: string;

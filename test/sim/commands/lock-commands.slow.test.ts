@@ -3,7 +3,7 @@
  * faulty lock must be detected.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
 import { type LockSubject, lockCommands } from '../../../src/sim/fast-check.ts';

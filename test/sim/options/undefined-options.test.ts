@@ -3,7 +3,7 @@
  * `undefined`, so the compiler also checks that each type accepts it.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { lockCommands } from '../../../src/sim/fast-check.ts';
 import {

@@ -2,7 +2,7 @@
  * The clocks of a machine as functions of true time.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MachineClock, wallAtZeroMs } from '../../../src/sim/world/machine-clock.ts';
 

@@ -2,7 +2,7 @@
  * Seeded randomness: named streams that are deterministic and independent of each other.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { draw, keyOf, Stream } from '../../../src/sim/world/random.ts';
 

@@ -2,7 +2,7 @@
  * Tasks are ordered by time, and then by insertion order.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Task } from '../../../src/sim/world/schedule.ts';
 import { Schedule } from '../../../src/sim/world/schedule.ts';

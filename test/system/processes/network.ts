@@ -84,7 +84,7 @@ export class Network {
 
   #forward(flow: Flow): void {
     this.#flows.add(flow);
-    flow.source.on('data', (bytes) => {
+    flow.source.on('data', (bytes: Buffer) => {
       flow.backlog.push(bytes);
       this.#deliver(flow);
     });

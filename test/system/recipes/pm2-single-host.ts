@@ -140,7 +140,7 @@ function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number):
 async function withPayments(port: number, work: Promise<void>): Promise<void> {
   let isOver = false;
   const client = async (): Promise<void> => {
-    for (let last = 0; !isOver; ) {
+    for (let last = 0; !isOver;) {
       // A new connection each time, because PM2 then chooses another process.
       const options = { host: '127.0.0.1', port, method: 'POST', path: '/pay', agent: false };
       const [response] = await once(request(options).end(), 'response');

@@ -1,12 +1,12 @@
 /** The OpenTelemetry example works with the real SDK. */
 
-import { context, propagation, SpanStatusCode, trace } from '@opentelemetry/api';
+import { context, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import {
   InMemorySpanExporter,
-  NodeTracerProvider,
   SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-node';
+  TracerProvider,
+} from '@opentelemetry/sdk-trace';
 import { expect, onTestFinished, test } from 'vitest';
 import { traceLocks, traceRuns } from '../../../examples/monitoring/opentelemetry.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
@@ -14,16 +14,17 @@ import { meshOfThree, onePeer } from '../../support/world.ts';
 
 function startTracing() {
   const exporter = new InMemorySpanExporter();
-  const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const contextManager = new AsyncLocalStorageContextManager();
-  provider.register({ contextManager });
+  context.setGlobalContextManager(contextManager.enable());
+  trace.setGlobalTracerProvider(provider);
   const tracer = trace.getTracer('billing');
   const stop = traceLocks(tracer);
   onTestFinished(traceRuns(tracer, contextManager));
   onTestFinished(async () => {
     stop();
     await provider.shutdown();
-    for (const api of [context, propagation, trace]) api.disable();
+    for (const api of [context, trace]) api.disable();
   });
   return { exporter, provider, stop, tracer };
 }

@@ -1,6 +1,6 @@
 /** Random programs that make batches of calls, and the events that interrupt them. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export const kinds = [
   'withLock',

@@ -3,7 +3,7 @@
  * or its signal has aborted, and `maxHold` counts from that start. Nothing claims a lock again.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fullDrainMs, type Kind, kinds, longBatches, type Plan, plans } from './plans.ts';
 import { type Call, play, type Run, type Start } from './player.ts';
 

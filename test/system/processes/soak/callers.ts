@@ -73,7 +73,7 @@ export class Callers {
 
   /** All instances call at the same ticks of the wall clock, so they compete. */
   async #repeat(everyMs: number, call: (tick: number) => Promise<void>): Promise<void> {
-    for (let tick = 0; ; ) {
+    for (let tick = 0; ;) {
       tick = Math.max(tick + 1, Math.ceil(Date.now() / everyMs));
       await sleep(Math.max(0, tick * everyMs - Date.now()));
       if (!this.#isWorking) return;
