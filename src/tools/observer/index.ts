@@ -39,6 +39,7 @@ export type {
   PeerVersions,
   PlannedJob,
   ProbeReport,
+  RecentRun,
   RefusalReport,
   StallReport,
   StealReport,

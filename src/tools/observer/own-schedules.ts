@@ -16,7 +16,7 @@ import type { Selection } from './queries.ts';
 import type { PlannedJob } from './report.ts';
 import { isPlannedJob } from './report-shapes.ts';
 import {
-  describeRun,
+  describerOf,
   isListedRun,
   isOverdue,
   keepsRun,
@@ -84,7 +84,7 @@ export function listSchedules(parts: PeerParts, selection: Selection): OwnSchedu
     if (keepsRun(parts, schedule.name)) continue;
     if (saved !== null) {
       const known = { job: name, token: 0, ageMs: wall - saved.startedAt, isLocked: false };
-      const job = describeRun(Object.assign({}, saved, known), wall);
+      const job = describerOf(selection)(Object.assign({}, saved, known), wall);
       runs.push({ job, token: 0, startedAt: saved.startedAt });
     } else planned.push({ name, next, ...(isOverdue(next, wall) && { overdue: true }) });
   }

@@ -35,11 +35,11 @@ export class Feed {
     this.#jobs = new JobsFeed(view);
   }
 
-  async snapshot({ search, lock, job = '' }: ViewState): Promise<Snapshot> {
+  async snapshot({ search, lock, job = '', opened }: ViewState): Promise<Snapshot> {
     const sample = await this.#samples.get('', () => this.#sample());
     const [found, jobs] = await Promise.all([
       this.#search(search.toLowerCase(), sample.locks),
-      this.#jobs.card(job),
+      this.#jobs.card(job, opened),
     ]);
     const rows = lockRows(found)
       .filter((row) => search !== '' || isActive(row))

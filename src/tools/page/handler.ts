@@ -73,7 +73,12 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     };
   }
   const textOf = (field: string): string => query.get(field) ?? '';
-  const viewState = { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
+  const viewState = {
+    search: textOf('search'),
+    lock: textOf('lock'),
+    job: textOf('job'),
+    opened: textOf('opened'),
+  };
   if (Object.values(viewState).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
     return {
       status: 400,

@@ -1,6 +1,7 @@
 /** Renders the jobs card: a searchable table with the last run of each job. */
 
-import type { JobRow, Jobs } from '../snapshot.ts';
+import type { JobRow, Jobs, OpenedJob } from '../snapshot.ts';
+import { RecentRuns } from './recent-runs.tsx';
 import { Search } from './search.tsx';
 import { Sign } from './sign.tsx';
 
@@ -8,9 +9,22 @@ interface Props {
   readonly jobs: Jobs;
   readonly search: string;
   onSearch(text: string): void;
+  /** Opens a job's recent runs, or closes them if the key is empty. */
+  onOpen(key: string): void;
 }
 
-export function JobList({ jobs: { summary, rows, note }, search, onSearch }: Props) {
+interface RowProps extends Pick<Props, 'onOpen'> {
+  readonly row: JobRow;
+  /** `null` unless this row is open. */
+  readonly opened: OpenedJob | null;
+}
+
+export function JobList({
+  jobs: { summary, rows, opened, note },
+  search,
+  onSearch,
+  onOpen,
+}: Props) {
   return (
     <section class="card jobs" aria-label="Jobs">
       <div class="title">
@@ -32,7 +46,12 @@ export function JobList({ jobs: { summary, rows, note }, search, onSearch }: Pro
         </thead>
         <tbody>
           {rows.map((row) => (
-            <Row key={row.name} {...row} />
+            <Row
+              key={row.name}
+              row={row}
+              opened={opened?.key === row.key ? opened : null}
+              onOpen={onOpen}
+            />
           ))}
         </tbody>
       </table>
@@ -41,14 +60,29 @@ export function JobList({ jobs: { summary, rows, note }, search, onSearch }: Pro
   );
 }
 
-function Row(row: JobRow) {
+function Row({ row, opened, onOpen }: RowProps) {
   const { name, health, outcome, isOverdue, started, peer, took, interval, fire, next, error } =
     row;
+  const { key, lastSuccess, tag } = row;
   return (
     <>
       <tr>
         <th scope="row">
-          <code>{name}</code>
+          {key === null ? (
+            <code>{name}</code>
+          ) : (
+            <button
+              type="button"
+              class="opener"
+              aria-expanded={opened !== null}
+              onClick={() => onOpen(opened ? '' : key)}
+            >
+              <svg class="chevron" viewBox="0 0 16 16" aria-hidden="true">
+                <path d="m6 3 5 5-5 5" />
+              </svg>
+              <code>{name}</code>
+            </button>
+          )}
           {row.isWorker && (
             <>
               {' '}
@@ -58,20 +92,29 @@ function Row(row: JobRow) {
         </th>
         <td class="state">
           {health ? <Sign health={health} /> : <span class="sign runs" />} {outcome}
+          {tag && (
+            <div class={isOverdue ? 'late warning' : 'dim'}>
+              <span class="tag">{tag}</span>
+            </div>
+          )}
         </td>
-        <td class={isOverdue ? 'figure late warning' : 'figure'}>
-          {row.tag && <span class="tag">{row.tag}</span>} {started}
-        </td>
+        <td class="figure">{started}</td>
         <td>{peer}</td>
         <td class="figure">{took}</td>
         <td class="figure wide dim">{interval}</td>
         <td class="wide dim">{fire}</td>
         <td class={next === '-' ? 'wide dim' : 'next'}>{next}</td>
       </tr>
-      {error && (
-        <tr class="error">
+      {(error || lastSuccess || opened) && (
+        <tr class="details">
           <td colSpan={8}>
-            Error: <code>{error}</code>
+            {error && (
+              <p>
+                Error: <code>{error}</code>
+              </p>
+            )}
+            {lastSuccess && <p>Last success: {lastSuccess}</p>}
+            {opened && <RecentRuns {...opened} />}
           </td>
         </tr>
       )}

@@ -57,6 +57,7 @@ function Page() {
                   jobs={snapshot.jobs}
                   search={viewState.job ?? ''}
                   onSearch={(job) => changeView({ ...viewState, job })}
+                  onOpen={(opened) => changeView({ ...viewState, opened })}
                 />
               )}
               <Handoffs {...snapshot} />
@@ -81,7 +82,12 @@ function Page() {
 function viewStateFromUrl(): ViewState {
   const fields = new URLSearchParams(location.hash.slice(1));
   const textOf = (field: string): string => fields.get(field) ?? '';
-  return { search: textOf('search'), lock: textOf('lock'), job: textOf('job') };
+  return {
+    search: textOf('search'),
+    lock: textOf('lock'),
+    job: textOf('job'),
+    opened: textOf('opened'),
+  };
 }
 
 render(<Page />, document.body);
