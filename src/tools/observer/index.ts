@@ -21,6 +21,7 @@ export {
 } from './observer.ts';
 export type {
   ClockReport,
+  DepartureReport,
   EventReport,
   FaultCode,
   FaultFacts,
