@@ -28,7 +28,7 @@ export function Voters({ at, from, voters, members }: Overview) {
                 <Sign health={health} /> {formatVoterState(state)}
               </td>
               <td class="figure">{since === null ? '–' : describeMs(at - since)}</td>
-              <td class="figure">{id === from ? 'this peer' : formatRoundTrip(roundTripMs)}</td>
+              <td class="figure">{id === from ? 'queried' : formatRoundTrip(roundTripMs)}</td>
               <td class="figure wide">{held?.toLocaleString('en-US') ?? '–'}</td>
               <td class="figure wide">{waiting?.toLocaleString('en-US') ?? '–'}</td>
               <td class="wide dim">{address}</td>
