@@ -1,34 +1,26 @@
 /** Builds the dashboard's overview of the mesh, with the same wording as the CLI. */
 
-import { printable, printableName } from '../../peer/api/printable.ts';
-import type { EventReport, LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
-import { hasQuorum } from '../observer/report-predicates.ts';
+import { printable } from '../../peer/api/printable.ts';
+import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';
 import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
 import { formatTime } from '../report/text.ts';
 import type { History } from './history.ts';
+import { describeCrashes, findIncidents } from './incidents.ts';
+import { localizeFinding } from './local-times.ts';
 import { describeQueue, describeRow } from './locks.ts';
-import type { Discovery, Incident, MapPeer, Overview, Timed, Voter } from './snapshot.ts';
+import type { Discovery, MapPeer, Overview, Timed, Voter } from './snapshot.ts';
 
-const incidentsMax = 6;
 const addressesMax = 10;
-
-const outageWarnings = ['no-quorum', 'not-listed', 'refusing-addresses', 'silent-address'];
-
-const lostBecause: Readonly<Record<string, string>> = {
-  lease: 'its lease expired',
-  'max-hold': 'maxHold was reached',
-  restarted: 'the peer restarted',
-  stolen: 'the lock was stolen',
-  failed: 'the peer shut down after an error',
-};
 
 export function describeMesh(report: MeshReport, locks: LocksReport, history: History): Overview {
   const { text, tone } = verdictOf(report);
   const [headline = '', ...votes] = text.split(/(?<=\.) /);
   const worst = lockRows(locks).find(isBlocking);
+  const crashes = describeCrashes(report);
+  const health = tone === 'warning' || crashes ? 'warning' : 'good';
   const sum = (key: 'held' | 'waiting'): number => {
     return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
   };
@@ -38,9 +30,10 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     timeZone: timeZoneName(),
     mesh: printable(report.mesh.name),
     from: printable(report.from),
-    health: tone === 'bad' || tone === 'warning' ? tone : 'good',
+    health: tone === 'bad' ? tone : health,
     headline,
     votes: votes.join(' '),
+    crashes,
     epoch: epochLines(report)[0] ?? null,
     wait: waitLines(report)[0] ?? null,
     discovery: discoveryOf(report),
@@ -53,7 +46,7 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     rates: history.rates,
     voters: voterRows(report).map(describeVoter),
     members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
-    faults: findingsOf(report),
+    faults: findingsOf(report).map((finding) => localizeFinding(finding, report.at)),
     handOvers: history.handoffs.map((event) => withTime(event, locks.at)),
     incidents: findIncidents(report).map((event) => withTime(event, locks.at)),
   };
@@ -102,45 +95,4 @@ function describeVoter(voter: VoterRow): Voter {
     held: report?.counts.held ?? null,
     waiting: report?.counts.waiting ?? null,
   };
-}
-
-function findIncidents({ from, peers }: MeshReport): Incident[] {
-  const all = peers.flatMap(({ id, report }) => {
-    // Every peer records voter state changes, so use only those of the queried peer.
-    const events = report?.events.filter(({ type }) => type !== 'voter' || id === from);
-    const isSettling = report?.status.state === 'starting' && hasQuorum(report.status);
-    return describeEvents(id, events ?? [], isSettling);
-  });
-  return all
-    .sort((one, other) => other.at - one.at)
-    .slice(0, incidentsMax)
-    .map((incident) => ({ ...incident, text: printable(incident.text) }));
-}
-
-function describeEvents(
-  peer: string,
-  events: readonly EventReport[],
-  isSettling: boolean,
-): Incident[] {
-  const missing = new Set<string>();
-  const lastReady = isSettling ? Infinity : events.findLastIndex(({ type }) => type === 'ready');
-  return events.flatMap((event, index): Incident | [] => {
-    const { at, type } = event;
-    // Hide outage warnings after recovery, because they would contradict the headline.
-    if (type === 'warning' && outageWarnings.includes(event.warning) && index < lastReady)
-      return [];
-    if (type === 'warning') return { at, health: 'warning', text: `${peer}: ${event.message}` };
-    if (type === 'lost') {
-      const reason = lostBecause[event.reason] ?? event.reason;
-      const name = printableName(event.name);
-      return { at, health: 'bad', text: `${peer} lost the lock ${name} because ${reason}.` };
-    }
-    if (type !== 'voter') return [];
-    if (event.state === 'unreachable') {
-      missing.add(event.voter);
-      return { at, health: 'bad', text: `${event.voter} became unreachable.` };
-    }
-    const isBack = event.state === 'voting' && missing.delete(event.voter);
-    return isBack ? { at, health: 'good', text: `${event.voter} is voting again.` } : [];
-  });
 }

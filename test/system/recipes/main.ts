@@ -18,6 +18,7 @@ import { completeRuns } from './nest-job.ts';
 import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
 import { pageCases } from './page.ts';
+import { pageEventCases } from './page-events.ts';
 import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
@@ -58,6 +59,7 @@ const cases = {
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
   'Prometheus alerts on a failing worker and a removed job under PM2': alertsUnderPm2,
   ...pageCases,
+  ...pageEventCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its units': underSystemd,
   'static DNS records allow a short discoveryDelay, at the cost of shorter pauses':

@@ -19,6 +19,7 @@ export function Summary(snapshot: Snapshot) {
             <h1 class={health === 'bad' ? 'bad' : ''}>{headline}</h1>
           </div>
           <p>{votes}</p>
+          {snapshot.crashes && <p class="warning">{snapshot.crashes}</p>}
           {wait && <p class="warning">{wait}</p>}
           {epoch && <p>{epoch}</p>}
           {worst && (

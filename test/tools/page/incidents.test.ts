@@ -1,0 +1,86 @@
+/** Which crashes and shutdowns the dashboard shows, and for how long, on a manual clock. */
+
+import { expect, test } from 'vitest';
+import type { MeshReport } from '../../../src/tools/observer/report.ts';
+import { History } from '../../../src/tools/page/history.ts';
+import { describeMesh } from '../../../src/tools/page/overview.ts';
+import { answered, observedMesh } from '../../support/observed-mesh.ts';
+import { openPeer, voterOptions } from '../../support/world.ts';
+
+const lease = 120_000;
+const calm = { health: 'good', crashes: null, incidents: [] };
+const crashed = {
+  health: 'warning',
+  crashes: expect.stringMatching(/^m crashed or lost its connection at \d\d:\d\d:\d\d\.$/),
+  incidents: [{ text: 'm crashed or lost its connection.' }],
+};
+
+async function startMesh() {
+  const mesh = await observedMesh(['a', 'b', 'c', 'm'], { lease });
+  const { observer, world } = mesh;
+  async function look(change = (report: MeshReport) => report) {
+    await world.settle();
+    const report = change(await answered(world, observer.report()));
+    return describeMesh(report, await answered(world, observer.locks()), new History());
+  }
+  async function startMember(id: string) {
+    const options = { ...voterOptions(id, ['a', 'b', 'c']), listen: undefined, members: true };
+    const member = await openPeer(world, { ...options, lease }, { isObservable: true });
+    await world.run(member.ready());
+    return member;
+  }
+  return { ...mesh, look, startMember };
+}
+
+test('a crash is at the top for ten minutes, and stays in the list after that', async () => {
+  const { look, world } = await startMesh();
+  world.network.cut('m', 'a', 'b', 'c');
+  expect(await look()).toMatchObject(crashed);
+  await world.advance(10 * 60_000);
+  expect(await look()).toMatchObject(crashed);
+  await world.advance(1_000);
+  expect(await look()).toMatchObject({ ...calm, incidents: crashed.incidents });
+});
+
+test('an unresponsive member is shown as crashed until it reconnects', async () => {
+  const { look, world } = await startMesh();
+  world.network.silence('m', 'a', 'b', 'c');
+  await world.advance(2 * lease);
+  expect(await look()).toMatchObject({ crashes: crashed.crashes });
+  world.network.mend('m', 'a', 'b', 'c');
+  await world.advance(lease);
+  expect(await look()).toMatchObject({ health: 'good', crashes: null });
+});
+
+test('a member that is replaced and then shuts down leaves no sign', async () => {
+  const { look, startMember, world } = await startMesh();
+  world.network.crash('m');
+  await world.advance(1_000);
+  const successor = await startMember('m');
+  expect(await look()).toMatchObject(calm);
+  await world.run(successor.close());
+  expect(await look()).toMatchObject(calm);
+});
+
+test('many graceful shutdowns do not hide a crash', async () => {
+  const { look, startMember, world } = await startMesh();
+  world.network.crash('m');
+  for (let count = 0; count < 40; count++) {
+    const member = await startMember(`web-${count}`);
+    await world.run(member.close());
+  }
+  expect(await look()).toMatchObject(crashed);
+});
+
+test('one voter that reports departures is enough to show a crash', async () => {
+  const { look, world } = await startMesh();
+  world.network.crash('m');
+  const overview = await look((mesh) => {
+    const peers = mesh.peers.map((peer) => {
+      if (peer.id === 'c' || peer.report === null) return peer;
+      return { ...peer, report: { ...peer.report, departures: undefined } };
+    });
+    return { ...mesh, peers };
+  });
+  expect(overview).toMatchObject(crashed);
+});
