@@ -1,10 +1,11 @@
 /** Builds the dashboard snapshots for all browser tabs. It queries the mesh only on request. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LocksOptions, MeshView } from '../observer/observer.ts';
+import type { MeshView } from '../observer/observer.ts';
 import { parsePermitName } from '../observer/permit-names.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { isActive, isBlocking, type LockRow, lockRows } from '../report/lock-rows.ts';
+import { exactMatches, searchLocks } from '../report/lock-search.ts';
 import { History } from './history.ts';
 import { JobsFeed } from './jobs-feed.ts';
 import { describeAbsent, describeChosen, describeRow, lockTableNote, rowsMax } from './locks.ts';
@@ -38,13 +39,16 @@ export class Feed {
   async snapshot({ search, lock, job = '', opened }: ViewState): Promise<Snapshot> {
     const sample = await this.#samples.get('', () => this.#sample());
     const [found, jobs] = await Promise.all([
-      this.#search(search.toLowerCase(), sample.locks),
+      this.#search(search, sample.locks),
       this.#jobs.card(job, opened),
     ]);
-    const rows = lockRows(found)
+    const matches = lockRows(found)
       .filter((row) => search !== '' || isActive(row))
       .sort((one, other) => Number(isBlocking(other)) - Number(isBlocking(one)));
-    const key = lock || rows[0]?.lockName;
+    const exact = exactMatches(matches, search);
+    const rows = [...new Set([...exact, ...matches])];
+    // A search selects only the lock that it names. The holder of a similar name would mislead.
+    const key = lock || (search === '' ? rows : exact)[0]?.lockName;
     return {
       ...sample.overview,
       rows: rows.slice(0, rowsMax).map((row) => describeRow(row, sample.report, found)),
@@ -66,9 +70,13 @@ export class Feed {
     return { report, locks, overview: describeMesh(report, locks, this.#history) };
   }
 
-  async #search(search: string, all: LocksReport): Promise<LocksReport> {
-    if (search === '') return all;
-    if (all.truncated) return this.#ask({ search, limit });
+  async #search(text: string, all: LocksReport): Promise<LocksReport> {
+    if (text === '') return all;
+    if (all.truncated) {
+      const ask = () => searchLocks(this.#view, text, limit);
+      return this.#searches.get(JSON.stringify({ search: text }), ask);
+    }
+    const search = text.trim().toLowerCase();
     const locks = all.locks.filter(({ name }) => name.toLowerCase().includes(search));
     return { ...all, locks, total: locks.length };
   }
@@ -82,13 +90,13 @@ export class Feed {
 
   async #find(name: string): Promise<LocksReport> {
     const semaphore = parsePermitName(name)?.semaphore;
-    const whole = semaphore ? await this.#ask({ name: semaphore }) : undefined;
-    return whole && findRow(name, whole) ? whole : this.#ask({ name });
+    const whole = semaphore ? await this.#ask(semaphore) : undefined;
+    return whole && findRow(name, whole) ? whole : this.#ask(name);
   }
 
-  #ask(options: LocksOptions): Promise<LocksReport> {
-    return this.#searches.get(JSON.stringify(options), () =>
-      this.#view.locks({ ...options, semaphores: true }),
+  #ask(name: string): Promise<LocksReport> {
+    return this.#searches.get(JSON.stringify({ name }), () =>
+      this.#view.locks({ name, semaphores: true }),
     );
   }
 }
@@ -96,9 +104,10 @@ export class Feed {
 /** Finds a lock's row. The name of any permit matches the row of its semaphore. */
 function findRow(key: string, locks: LocksReport): LockRow | undefined {
   const rows = lockRows(locks);
-  const semaphore = parsePermitName(key)?.semaphore ?? key;
+  const semaphore = parsePermitName(key)?.semaphore;
   return (
     rows.find(({ lockName }) => lockName === key) ??
+    rows.find(({ name }) => name === key) ??
     rows.find(({ name, permits }) => permits && name === semaphore)
   );
 }

@@ -79,7 +79,9 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     job: textOf('job'),
     opened: textOf('opened'),
   };
-  if (Object.values(viewState).some((text) => Buffer.byteLength(text) > nameBytesMax)) {
+  const { search, lock, job, opened } = viewState;
+  const texts = [search.trim(), lock, job.trim(), opened];
+  if (texts.some((text) => Buffer.byteLength(text) > nameBytesMax)) {
     return {
       status: 400,
       body: `The search text, lock name or job name is too long (maximum: ${nameBytesMax} bytes).`,

@@ -18,12 +18,13 @@ import type { ChosenLock, Claim, Row } from './snapshot.ts';
 export const rowsMax = 13;
 const claimsMax = 6;
 
-export function describeRow(row: LockRow, { mesh }: MeshReport, { at }: LocksReport): Row {
+export function describeRow(row: LockRow, { mesh }: MeshReport, { at, locks }: LocksReport): Row {
   const [name, heldBy, age, waiting] = lockCells(row, at);
   const [, holder = heldBy, kind = ''] = /^(.*) \((.*)\)$/.exec(heldBy) ?? [];
   const isStuck = isBlocking(row) && waitingCalls(row).some(({ since }) => at - since > mesh.lease);
-  // Identify a semaphore by slot 0, so that its key stays the same when its oldest permit changes.
-  const key = row.permits ? `${row.name}#0` : row.name;
+  // A semaphore that shares its name with a lock is identified by its first permit.
+  const isAmbiguous = row.permits && locks.some((lock) => lock.name === row.name && !lock.permits);
+  const key = isAmbiguous ? `${row.name}#0` : row.name;
   return { key, name, holder, kind, age, waiting, isStuck };
 }
 

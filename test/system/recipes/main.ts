@@ -19,6 +19,7 @@ import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
 import { pageCases } from './page.ts';
 import { pageEventCases } from './page-events.ts';
+import { pageFindCases } from './page-find.ts';
 import { pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
@@ -60,6 +61,7 @@ const cases = {
   'Prometheus alerts on a failing worker and a removed job under PM2': alertsUnderPm2,
   ...pageCases,
   ...pageEventCases,
+  ...pageFindCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
   'systemd accepts its units': underSystemd,
   'static DNS records allow a short discoveryDelay, at the cost of shorter pauses':

@@ -99,7 +99,7 @@ async function inspectVariants(page: Page, name: string): Promise<void> {
   assert.notEqual(await background(), light);
   await inspect(page, `${name}-dark`);
   await page.emulateMedia({ colorScheme: 'light' });
-  await page.setViewportSize({ width: 360, height: 780 });
+  await page.setViewportSize({ width: 320, height: 780 });
   await inspect(page, `${name}-phone`);
   await page.setViewportSize({ width: 1280, height: 900 });
 }

@@ -97,6 +97,12 @@ test('locks lists 20 of 5,000 locks, or all with --all', async () => {
   expect(stdout.match(/^order:/gm)).toHaveLength(20);
   expect((await run(['locks', '--all'], env)).stdout.match(/^order:/gm)).toHaveLength(5_000);
   expect((await run(['locks', '--search', ':499'], env)).stdout).toMatch(/^11 lock names contain/);
+  // The newest lock ranks last, beyond the limit of the query.
+  await b.acquire('order:');
+  const found = (await run(['locks', '--search', ' order: '], env)).stdout;
+  expect(found).toMatch(/^5,001 lock names contain "order:"\.\n\nLOCK.*\norder: /);
+  const json = (await run(['locks', '--search', 'order:', '--json'], env)).stdout;
+  expect(JSON.parse(json).locks[0].name).toBe('order:');
 });
 
 test.each(['locks', 'watch'])('%s exits quietly if its pipe is closed', async (name) => {

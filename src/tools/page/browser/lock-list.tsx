@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Row, Snapshot, ViewState } from '../snapshot.ts';
+import { LockName } from './lock-name.tsx';
 import { Search } from './search.tsx';
 
 interface Props {
@@ -25,10 +26,13 @@ export function LockList({ snapshot: { rows, note, chosen }, viewState, onViewCh
     const isTyping = event.target === field.current;
     // Ignore keys in the job search field, where Escape must clear only that search.
     if (!isTyping && event.target instanceof HTMLInputElement) return;
-    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const next = isTyping ? 0 : selectedIndex + (step ?? 0);
+    // Outside the search field and the table, the arrow keys scroll the page.
+    const isInList = isTyping || body.current?.contains(document.activeElement);
+    const step = isInList ? { ArrowDown: 1, ArrowUp: -1 }[event.key] : undefined;
+    const next = (isTyping ? -1 : tabStop) + (step ?? 0);
+    const lock = isTyping ? viewState.lock : '';
     if (event.key === '/' && !isTyping) field.current?.focus();
-    else if (event.key === 'Escape') onViewChange({ search: '', lock: '' });
+    else if (event.key === 'Escape') onViewChange({ ...viewState, search: '', lock });
     else if (step && rows[next]) {
       onViewChange({ ...viewState, lock: rows[next].key });
       focus(next);
@@ -92,7 +96,7 @@ function LockRow(props: { row: Row; isChosen: boolean; isTabStop: boolean; onCho
     <tr class={isChosen ? 'chosen' : ''} onClick={onClick}>
       <th scope="row">
         <button type="button" aria-current={isChosen} tabIndex={isTabStop ? 0 : -1}>
-          {row.name}
+          <LockName name={row.name} />
         </button>
       </th>
       <td>

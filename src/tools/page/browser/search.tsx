@@ -20,7 +20,7 @@ export function Search({ what, value, field = null, onSearch }: Props) {
         type="search"
         aria-label={`Find a ${what}`}
         placeholder={`Find a ${what} by name`}
-        maxLength={256}
+        autocapitalize="off"
         spellcheck={false}
         value={value}
         onInput={({ currentTarget }) => onSearch(currentTarget.value)}

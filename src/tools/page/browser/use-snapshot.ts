@@ -6,6 +6,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { printable } from '../../../peer/api/printable.ts';
 import { refreshMs, type Snapshot, type ViewState } from '../snapshot.ts';
+import { filterStale } from './stale.ts';
 
 const timeoutMs = 10_000;
 const typingMs = 200;
@@ -45,7 +46,9 @@ export function useSnapshot(viewState: ViewState, isPaused: boolean): Latest {
       clearTimeout(timer);
     };
   }, [viewState, isPaused, isHidden]);
-  return latest;
+  const { snapshot, failure } = latest;
+  if (snapshot === null || failure === null) return latest;
+  return { snapshot: filterStale(snapshot, viewState), failure };
 }
 
 async function fetchSnapshot(viewState: ViewState): Promise<Partial<Latest>> {
