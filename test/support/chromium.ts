@@ -3,13 +3,16 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import axe from 'axe-core';
-import { chromium, type Page } from 'playwright-core';
+import { type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { Site } from './site.ts';
 
 export const password = 'the password of the page';
 
 /** Also fails for an error in the page, a breach of its policy, or a request to another place. */
-export async function inChromium(check: (page: Page, site: Site) => Promise<void>): Promise<void> {
+export async function inChromium(
+  check: (page: Page, site: Site) => Promise<void>,
+  options: BrowserContextOptions = {},
+): Promise<void> {
   const browser = await chromium.launch({
     executablePath: '/usr/bin/chromium',
     args: [
@@ -26,6 +29,7 @@ export async function inChromium(check: (page: Page, site: Site) => Promise<void
       permissions: ['clipboard-read', 'clipboard-write'],
       reducedMotion: 'reduce',
       viewport: { width: 1280, height: 900 },
+      ...options,
     });
     const errors: string[] = [];
     const requests = new Set<string>();

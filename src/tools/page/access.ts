@@ -70,7 +70,8 @@ export class Guard {
     if (!hadTurn) return { status: 429, body: tooManyAttempts };
     if (!isRight) return this.#signIn;
     if (!response.headersSent) {
-      response.appendHeader('Set-Cookie', `${this.#cookie}; HttpOnly; SameSite=Strict`);
+      const secure = isHttps(request) ? '; Secure' : '';
+      response.appendHeader('Set-Cookie', `${this.#cookie}; HttpOnly; SameSite=Strict${secure}`);
     }
     return null;
   }
@@ -92,6 +93,11 @@ function isLocal({ headers, httpVersion, socket }: IncomingMessage): boolean {
   // A malicious site can point its hostname at 127.0.0.1 (DNS rebinding), so check Host too.
   const host = String(headers[':authority'] ?? headers.host);
   return loopbackHost.test(host) && loopbackAddress.test(socket.remoteAddress ?? '');
+}
+
+/** The header needs no trusted proxy, because a false value affects only the sender's cookie. */
+function isHttps({ headers, socket }: IncomingMessage): boolean {
+  return 'encrypted' in socket || /^https\b/i.test(`${headers['x-forwarded-proto']}`);
 }
 
 function passwordOf({ headers }: IncomingMessage): string | undefined {

@@ -20,7 +20,7 @@ import { behindNginx } from './nginx.ts';
 import { pageCases } from './page.ts';
 import { pageEventCases } from './page-events.ts';
 import { pageFindCases } from './page-find.ts';
-import { pageBehindNginx } from './page-proxy.ts';
+import { pageBehindHttps, pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
 import { alertsUnderPm2, underPrometheus, withPromtool } from './prometheus.ts';
@@ -63,6 +63,7 @@ const cases = {
   ...pageEventCases,
   ...pageFindCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
+  'a browser signs in to the dashboard behind an HTTPS proxy': pageBehindHttps,
   'systemd accepts its units': underSystemd,
   'static DNS records allow a short discoveryDelay, at the cost of shorter pauses':
     asRoot(withStaticRecords),
