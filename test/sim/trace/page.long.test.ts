@@ -88,3 +88,18 @@ test('the page draws a trace, and its controls select, filter and zoom', async (
     expect(await corner()).toBe('28,32,39,255');
   });
 });
+
+test('on a phone, the legend fits and leaves room for the chart', async () => {
+  const url = await writePage();
+  const viewport = { width: 320, height: 640 };
+  await inChromium(
+    async (page) => {
+      await page.goto(url);
+      const overflowing = `[...document.querySelectorAll('html, footer, footer span')]
+        .filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.localName)`;
+      expect(await page.evaluate(overflowing)).toEqual([]);
+      expect((await page.locator('#scroll').boundingBox())?.height).toBeGreaterThan(200);
+    },
+    { viewport },
+  );
+});
