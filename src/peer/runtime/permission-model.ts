@@ -14,7 +14,7 @@ export function describeDenial(
 ): string | undefined {
   if (!isRecord(error) || error.code !== 'ERR_ACCESS_DENIED') return undefined;
   const flags = use === 'read' ? '--allow-fs-read' : '--allow-fs-read and --allow-fs-write';
-  // Since Node 25, a socket file also requires the network permission.
+  // A socket file also requires the network permission.
   const isNetwork = error.permission === 'Net' || String(error.message).includes('--allow-net');
   const requiredFlags = isNetwork ? '--allow-net' : `${flags} for ${place}`;
   return `Node's permission model denied access. Start Node with ${requiredFlags}`;

@@ -5,7 +5,6 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Resource } from '../../protocol/model/message.ts';
-import { nodeTimers } from './node-timers.ts';
 
 /** The part of a lock that matters for its holder's next request. */
 export interface HeldByCaller {
@@ -27,37 +26,6 @@ interface Scope {
 
 const scopes = new AsyncLocalStorage<Scope | undefined>();
 
-/**
- * Whether `AsyncLocalStorage` uses promise hooks, as it does before Node 24. While enabled, such a
- * storage slows down every `await` in the process. Only that implementation has `kResourceStore`.
- */
-const hooksPromises = 'kResourceStore' in scopes;
-
-/**
- * Delay before disabling the storage. Toggling it takes as long as acquiring several locks, so a
- * loop must not toggle it for each lock.
- */
-const switchOffMs = 20;
-
-let runningCallbacks = 0;
-let switchTimer: NodeJS.Timeout | undefined;
-
-/**
- * Disables the storage after a delay, if no callback is running then, so that no active scope is
- * lost. The next callback enables it again.
- */
-function switchOffSoon(): void {
-  if (hooksPromises) switchTimer ??= nodeTimers.setTimeout(switchOffScopes, switchOffMs).unref();
-}
-
-/** Skips the delay of `switchOffSoon`, so that a closed peer leaves no timer. */
-export function switchOffScopes(): void {
-  if (switchTimer === undefined) return;
-  nodeTimers.clearTimeout(switchTimer);
-  switchTimer = undefined;
-  if (runningCallbacks === 0) scopes.disable();
-}
-
 /** Runs `callback` as the holder of `lock`. `owner` identifies the peer that granted the lock. */
 export async function runHolding<T>(
   owner: object,
@@ -65,12 +33,10 @@ export async function runHolding<T>(
   callback: () => T,
 ): Promise<Awaited<T>> {
   const scope: Scope = { owner, lock, outer: innermost() };
-  runningCallbacks++;
   try {
     return await scopes.run(scope, callback);
   } finally {
     scope.lock = null;
-    if (--runningCallbacks === 0) switchOffSoon();
   }
 }
 

@@ -14,9 +14,9 @@ import { type OnUpgrade, urlOf } from './own-port.ts';
 
 type Server = HttpServer | HttpsServer;
 
-/** The hook that newer versions of Node call to decide whether a request is an upgrade. */
+/** The hook that Node calls to decide whether a request is an upgrade. */
 interface UpgradeHook {
-  shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
+  shouldUpgradeCallback: (request: IncomingMessage) => boolean;
 }
 
 /** Time that the peer has to close after `server.close()`, before its sockets are destroyed. */
@@ -74,14 +74,12 @@ class Upgrades {
    * application's `new WebSocketServer({ server, path })` would reject the peer's upgrades.
    */
   #intercept(): void {
-    const server: Server & UpgradeHook = this.#server;
+    const server = this.#server as Server & UpgradeHook;
     const { close, emit, shouldUpgradeCallback } = server;
-    if (shouldUpgradeCallback !== undefined) {
-      server.shouldUpgradeCallback = (request) => {
-        if (this.#handlerOf(request) !== undefined) return true;
-        return this.#hasAppListener && Reflect.apply(shouldUpgradeCallback, server, [request]);
-      };
-    }
+    server.shouldUpgradeCallback = (request) => {
+      if (this.#handlerOf(request) !== undefined) return true;
+      return this.#hasAppListener && Reflect.apply(shouldUpgradeCallback, server, [request]);
+    };
     server.emit = (event: string, ...args: unknown[]): boolean => {
       if (event === 'upgrade' && this.#take(...(args as Parameters<OnUpgrade>))) return true;
       return Reflect.apply(emit, server, [event, ...args]);
@@ -103,7 +101,8 @@ class Upgrades {
       return true;
     }
     if (this.#hasAppListener) return false;
-    this.#replayAsPlainRequest(request, socket, head);
+    // The application has replaced the hook. Node also closes an upgrade that has no listener.
+    socket.destroy();
     return true;
   }
 
@@ -115,25 +114,6 @@ class Upgrades {
   /** Whether the application has its own `upgrade` listener. */
   get #hasAppListener(): boolean {
     return this.#server.listeners('upgrade').some((listener) => listener !== placeholderListener);
-  }
-
-  /**
-   * Replays an unhandled upgrade as a plain request, without its Upgrade header, so that the server
-   * behaves as it would without a peer. Older versions of Node need this because they have no
-   * `shouldUpgradeCallback`.
-   */
-  #replayAsPlainRequest(
-    { httpVersion, method, rawHeaders, url }: IncomingMessage,
-    socket: Duplex,
-    head: Buffer,
-  ): void {
-    const lines = [`${method} ${url} HTTP/${httpVersion}`];
-    for (let at = 0; at < rawHeaders.length; at += 2) {
-      const name = rawHeaders[at] ?? '';
-      if (name.toLowerCase() !== 'upgrade') lines.push(`${name}: ${rawHeaders[at + 1]}`);
-    }
-    socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]));
-    this.#server.emit(isSecure(this.#server) ? 'secureConnection' : 'connection', socket);
   }
 
   #destroySockets(): void {

@@ -137,8 +137,7 @@ const proxyFix = 'Check the API server and any proxy in front of it';
 
 const certificateFix =
   "Check that KUBERNETES_SERVICE_HOST and the service account's ca.crt belong to this cluster, " +
-  'and that no proxy is intercepting the request. On Node 21 to 22.8, ca.crt must also include ' +
-  'the root certificate';
+  'and that no proxy is intercepting the request';
 
 function fixFor(status: number | undefined, { account, selector }: PodQuery): string {
   switch (status) {

@@ -150,11 +150,7 @@ function emptyBuckets<Key, Value>(length: number): (Slot<Key, Value> | null)[] {
   return new Array<Slot<Key, Value> | null>(length).fill(null);
 }
 
-/**
- * Uses a number as its own hash, because consecutive numbers already spread evenly. Do not truncate
- * it to 32 bits here: Node 20's optimizing compiler evaluates `key | 0` to zero for some keys,
- * which are then never found again.
- */
+/** Uses a number as its own hash, because consecutive numbers already spread evenly. */
 function hashOf(key: number | string): number {
   if (typeof key === 'number') return key;
   const hash = hashOfText(key);

@@ -43,8 +43,8 @@ const sampleEveryMs = 100;
  * lock requests made earlier are not measured. A peer collects no metrics unless you call this
  * function. Several peers can share a registry.
  *
- * Requires `prom-client` 13.2 or later, or its successor `@prometheus-io/client` (which requires
- * Node 22). If both are installed, lockmesh uses the one that created your registry.
+ * Requires `prom-client` 13.2 or later, or its successor `@prometheus-io/client`. If both are
+ * installed, lockmesh uses the one that created your registry.
  *
  * @throws `TypeError` if an argument is invalid, if the peer is closed or already registered, or if
  * the registry has another open peer with the same `mesh` and `id`

@@ -93,7 +93,7 @@ describe.each(Object.entries(mocks))('with %s', (_, fake) => {
 
 test.each([
   ['vitest', () => vi.useFakeTimers(), (ms: number) => vi.advanceTimersByTime(ms)],
-  // Without a list, Node 20 also fakes `scheduler.wait`, and leaves it broken for later files.
+  // Without a list, Node also fakes `scheduler.wait`.
   [
     'node:test',
     () => mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate', 'Date'] }),

@@ -13,20 +13,12 @@ function run(program: string): string {
   return execFileSync(process.execPath, ['-e', main], options).trim();
 }
 
-test('promises have no hook while no callback runs, and a callback keeps its scope', () => {
+test('a lock callback adds no hook to promises', () => {
   const printed = run(`
-    const { setTimeout: sleep } = require('node:timers/promises');
-    const isHooked = () => Object.getOwnPropertySymbols(Promise.resolve()).length > 0;
+    const countHookSymbols = () => Object.getOwnPropertySymbols(Promise.resolve()).length;
     const peer = await require('lockmesh').createPeer({ logger: false });
-    for (let turn = 0; turn < 2; turn++) {
-      await peer.locks.request('short', () => {});
-      await peer.locks.request('long', async () => {
-        await sleep(100);
-        console.log(await peer.elect('long').run(() => {}).catch((error) => error.code));
-      });
-      while (isHooked()) await sleep(10);
-    }`);
-  expect(printed).toBe('ERR_REENTRANT\nERR_REENTRANT');
+    console.log(String(await peer.withLock('name', countHookSymbols)))`);
+  expect(printed).toBe('0');
 });
 
 /** Two copies of the package dial each other. `replace` applies to the second copy. */

@@ -8,7 +8,6 @@ import { projectRoot } from '../../support/project-root.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const root = projectRoot();
-const known = (flag: string): boolean => process.allowedNodeEnvironmentFlags.has(flag);
 
 /** Returns the value of `code`, or the message of its error. */
 async function runRestricted(code: string, allowed?: string): Promise<string> {
@@ -18,8 +17,8 @@ async function runRestricted(code: string, allowed?: string): Promise<string> {
     const lock = async (options) => (await createPeer(options)).locks.request('a', () => 'locks');
     (async () => ${code})().catch((error) => error.message).then(console.log).then(process.exit);`;
   const flags = [
-    known('--permission') ? '--permission' : '--experimental-permission',
-    ...['--allow-net'].filter(known),
+    '--permission',
+    '--allow-net',
     ...[root, realpathSync(`${root}/node_modules`)].map((it) => `--allow-fs-read=${it}/*`),
     ...(allowed ? [`--allow-fs-read=${allowed}/*`, `--allow-fs-write=${allowed}/*`] : []),
   ];
@@ -35,18 +34,11 @@ test.each(['discover', 'stateFile', 'trace'])('%s names what it lacks', async (o
   expect(message).toMatch(/permission model.*--allow-fs-read and --allow-fs-write/);
   expect(message).not.toMatch('disk');
   const result = await runRestricted(code, folder);
-  if (option === 'stateFile' && !(await allowsFsync())) {
+  if (option === 'stateFile') {
     expect(result).toMatch('denies fsync, and no flag allows it');
     expect(readdirSync(folder)).toEqual([]);
   } else expect(result).toBe('locks');
 });
-
-/** False on Node 26, on which .ci/run also runs this file. */
-async function allowsFsync() {
-  const folder = temporaryFolder();
-  const code = `(await fs.promises.open('${folder}/probe', 'w')).sync().then(() => 'allowed')`;
-  return (await runRestricted(code, folder)) === 'allowed';
-}
 
 test('saved runs are flushed without an error', async () => {
   const folder = temporaryFolder();

@@ -1,5 +1,5 @@
 // A peer on the server of the application, and a client that offers another protocol, as that of
-// Java does. Versions of Node differ in what they do with such an offer.
+// Java does.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
