@@ -10,10 +10,7 @@ export function errorOf(promise: Promise<unknown>): Promise<unknown> {
 
 /** A promise that a callback waits for until the test lets it go on. */
 export function gate(): { readonly opened: Promise<void>; open(): void } {
-  let open = (): void => {};
-  const opened = new Promise<void>((resolve) => {
-    open = resolve;
-  });
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
   return { opened, open };
 }
 

@@ -11,8 +11,6 @@ import { type SimulatorHooks, simulatorHooksKey } from '../../peer/runtime/simul
 import { firstLocation, isInLibrary, stackOf } from '../call-sites/call-site.ts';
 import type { RefusedCall } from '../call-sites/real-world-error.ts';
 import { mockAdvice } from '../call-sites/real-world-error.ts';
-import { awaitIfImport } from '../node-apis/hooks-thread.ts';
-import { copiesPackageImports } from '../node-apis/module-copies.ts';
 import { guardWith, isCallable, type Patch, patch, patchOwn } from '../node-apis/patch.ts';
 import { awaitIfAddon } from '../node-apis/pool-work.ts';
 import { virtualSockets } from '../node-apis/virtual-socket.ts';
@@ -56,7 +54,7 @@ const runnerPath = /node_modules[\\/]@?(vite|jest)/;
 
 /** @returns a function that ends the detection */
 export function detectEscapes(): () => void {
-  // Recent Node versions can leave promises alone, which makes the hook almost free.
+  // Leaving promises alone makes the hook almost free.
   const hook = createHook({ init: onResource, trackPromises: false } as HookCallbacks).enable();
   subscribe('undici:request:create', onFetch);
   Reflect.set(globalThis, simulatorHooksKey, hooks);
@@ -73,16 +71,8 @@ export function detectEscapes(): () => void {
  */
 export function requireOwnPeer(owner: Application): void {
   if (!owner.hasCreatedPeer || currentApplication() === owner) return;
-  const instead = currentApplication() ? sharedPeerAdvice() : 'make this call inside node.run()';
+  const instead = currentApplication() ? peerAdvice : 'make this call inside node.run()';
   reportEscape({ label: "a different process's peer", instead });
-}
-
-function sharedPeerAdvice(): string {
-  if (copiesPackageImports || currentApplication()?.modules === undefined) return peerAdvice;
-  return (
-    `${peerAdvice}. If a package imports your files, as @fastify/autoload does, use Node 22.15 ` +
-    `or later: on Node ${process.versions.node}, all processes share those files`
-  );
 }
 
 /** Guards writes to a connection from before the run. Standard streams have an `fd`. */
@@ -168,7 +158,7 @@ function onResource(id: number, type: string, ...[, resource]: [number, object])
   if (type === 'PROMISE' || type === 'TickObject') return;
   const isTimer = type === 'Timeout' || type === 'Immediate';
   if (!isTimer) awaitIfAddon(id, type, resource);
-  if (!isTimer && type !== 'MESSAGEPORT' && !poolTasks.has(type)) return;
+  if (!isTimer && !poolTasks.has(type)) return;
   if (!isInService()) return;
   const stack = stackOf(onResource);
   if (isTimer) {
@@ -181,12 +171,12 @@ function onResource(id: number, type: string, ...[, resource]: [number, object])
       reportEscape(savedTimer);
       cancelTimer(resource);
     }
-  } else if (type !== 'MESSAGEPORT') {
+  } else {
     // The synchronous functions create the same resources.
     const isSynchronous = /\b\w+Sync\b.*\(node:internal\/crypto/.test(stack);
     if (!isSynchronous)
       reportEscape({ label: 'a function that uses the thread pool', instead: realWorkAdvice });
-  } else awaitIfImport(stack);
+  }
 }
 
 /** Keeps simulated code from resuming on a real timer, which Node is still constructing. */

@@ -13,7 +13,6 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import timers from 'node:timers';
 import { RealWorldError, type RefusedCall } from '../call-sites/real-world-error.ts';
-import { patchHooksThread } from '../node-apis/hooks-thread.ts';
 import { patchRequire } from '../node-apis/module-copies.ts';
 import {
   type Callable,
@@ -111,7 +110,7 @@ function patchAll(): readonly Patch[] {
   // The guards of `process` wrap the methods that it inherits, so those must be patched first.
   made.push(...patchListeners());
   made.push(...patchProcess(), patchRequire(), ...patchSocketWrites(), patchZlibStreams());
-  made.push(patchAgentNames(), patchHooksThread(), patchServerClose(), ...patchDispatchers());
+  made.push(patchAgentNames(), patchServerClose(), ...patchDispatchers());
   stopDetecting = detectEscapes();
   // Named imports from Node's built-in modules are copies, so they must be updated too.
   syncBuiltinESMExports();

@@ -4,10 +4,8 @@
  * it is released or lost. Names and holds are replaced by numbers.
  */
 
-import { groupBy } from '../../peer/api/group-by.ts';
 import { HistoryError } from './history-error.ts';
 import type { LockRules } from './lock-rules.ts';
-import { getOrCreate, numberOf } from './maps.ts';
 import { nestedReadersIn } from './nested-readers.ts';
 import {
   type HistoryOperation,
@@ -83,7 +81,7 @@ export function partitionsOf(history: readonly HistoryOperation[], rules: LockRu
       parents[rootOf(hold)] = rootOf(firstHolds[name]);
     }
   }
-  return groupBy(moves, ({ hold }) => rootOf(hold));
+  return [...Map.groupBy(moves, ({ hold }) => rootOf(hold)).values()];
 }
 
 function movesOf(history: readonly HistoryOperation[], rules: LockRules): readonly Move[] {
@@ -104,12 +102,12 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
       namesOf(operation).map(({ name, mode }) => {
         const isExclusive = mode !== 'shared';
         const weight = rules.shares && isExclusive ? rules.capacity : (operation.permits ?? 1);
-        return { name: numberOf(names, name), weight, isExclusive };
+        return { name: names.getOrInsert(name, names.size), weight, isExclusive };
       });
     const plain = plainNameOf(operation);
-    const wants = plain === null ? weigh() : getOrCreate(plainWants, plain, weigh);
+    const wants = plain === null ? weigh() : plainWants.getOrInsertComputed(plain, weigh);
     // If the model has no exclusion, each grant is independent.
-    const hold = rules.excludes ? numberOf(holds, holdOf(operation)) : moves.length;
+    const hold = rules.excludes ? holds.getOrInsert(holdOf(operation), holds.size) : moves.length;
     let token = nested === null ? null : (operation.token ?? null);
     // A nested reader comes just after the downgraded lock whose token it shares.
     if (token !== null && nested?.has(operation)) token += 0.5;
@@ -175,7 +173,7 @@ function withoutUnusedGrants(moves: readonly Move[], { isStrict }: LockRules): r
  */
 function splitHolds(moves: readonly Move[], { isStrict }: LockRules): number {
   let count = 0;
-  for (const own of groupBy(moves, ({ hold }) => hold)) {
+  for (const own of Map.groupBy(moves, ({ hold }) => hold).values()) {
     own.sort((one, other) => one.call - other.call);
     const uses = own.filter(({ kind }) => kind === 'held' || kind === 'share');
     const usedAt = new Set(uses.map(({ call }) => call));

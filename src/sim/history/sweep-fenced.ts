@@ -4,7 +4,6 @@
  * this also works for downgrades, and for an end that overlaps its grant, as with clock skew.
  */
 
-import { groupBy } from '../../peer/api/group-by.ts';
 import { Highest, type Ranked } from './lock-table.ts';
 import type { Move } from './moves.ts';
 
@@ -50,7 +49,7 @@ export function sweepFenced(all: readonly Move[]): readonly Move[] {
 /** Returns `null` unless each hold has one grant with a token, and at most one end. */
 function holdsByToken(all: readonly Move[]): readonly Hold[] | null {
   const holds: Hold[] = [];
-  for (const moves of groupBy(all, ({ hold }) => hold)) {
+  for (const moves of Map.groupBy(all, ({ hold }) => hold).values()) {
     const [grant, another] = moves.filter(({ kind }) => kind === 'grant');
     if (grant === undefined || another !== undefined || grant.token === null) return null;
     if (moves.filter(({ kind }) => kind === 'end').length > 1) return null;

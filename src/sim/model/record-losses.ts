@@ -82,8 +82,7 @@ export class RecordLosses {
 
   /** Notes that a core's process has this record version from now on (rule 14.7). */
   notice({ process }: CoreView, name: string, { token, serial }: RecordVersion): void {
-    const had = this.#had.get(process) ?? new Map();
-    this.#had.set(process, had);
+    const had = this.#had.getOrInsertComputed(process, () => new Map());
     if (isBefore(had.get(name), { token, serial })) had.set(name, { token, serial });
   }
 

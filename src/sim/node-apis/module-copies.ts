@@ -5,7 +5,12 @@
  * An ES module is copied by adding the process's tag to its URL. Node cannot unload such a copy.
  */
 
-import Module, { createRequire, type ResolveHookContext } from 'node:module';
+import Module, {
+  createRequire,
+  type LoadHookSync,
+  type ResolveHookContext,
+  type ResolveHookSync,
+} from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isInPackage } from '../call-sites/call-site.ts';
 import { packageOf } from '../call-sites/package-name.ts';
@@ -15,36 +20,6 @@ import { currentApplication, enterRun, type Run, runIn } from '../world/run-cont
 import { guardWith, type Patch, patch } from './patch.ts';
 
 type Exports = Record<string, unknown>;
-
-/**
- * The loader hooks. They are a string, because Node 20 runs them in a separate thread. There,
- * `next` returns a promise.
- */
-const hooks = String.raw`
-const then = (value, use) => (value.then ? value.then(use) : use(value));
-
-export function resolve(specifier, context, next, callerTag) {
-  const tag = /lockmesh-process=\d+$/.exec(context.parentURL)?.[0] ?? callerTag;
-  if (!tag || /^lockmesh(\/|$)/.test(specifier)) return next(specifier, context);
-  return then(next(specifier, context), (found) => {
-    if (!found.url.startsWith('file:') || found.url.includes('/node_modules/')) return found;
-    if (found.url.endsWith(tag)) return found;
-    return { ...found, url: found.url + (found.url.includes('?') ? '&' : '?') + tag };
-  });
-}
-
-export function load(url, context, next) {
-  if (!url.endsWith('?lockmesh-format')) return next(url, context);
-  return then(next(url, context), ({ format }) => {
-    return { format: 'module', source: 'export default ' + JSON.stringify(format) };
-  });
-}`;
-
-/** Node's functions for registering the hooks. The synchronous one is missing before Node 22.15. */
-const loader: {
-  register(url: string): void;
-  registerHooks?(hooks: object): { deregister(): void };
-} = Module;
 
 /** A module through which the first module of a graph tells `importCopy` that it is running. */
 const listenersUrl = dataUrl('export default new Map()');
@@ -93,10 +68,9 @@ export function importCopy(url: URL, { application, kernel, run }: Importer): Pr
   return new Promise((resolve, reject) => {
     kernel.waitFor((done) => {
       const onLinked = (): void => {
-        // Synchronous hooks run in this context, and may leave work behind, as tsx does when it
+        // Loader hooks run in this context, and may leave work behind, as tsx does when it
         // writes its cache. That work must stay outside the run.
-        if (loader.registerHooks) enterRun(run);
-        else linking.isLinking = false;
+        enterRun(run);
         done();
       };
       void runIn(linking, () => start(onLinked))
@@ -106,17 +80,21 @@ export function importCopy(url: URL, { application, kernel, run }: Importer): Pr
   });
 }
 
-/** Registers the hooks. They stay, but change only the imports of simulated processes. */
+/** Registers the hook. It stays, but changes only the imports of simulated processes. */
 async function prepare(): Promise<Map<number, () => void>> {
-  if (loader.registerHooks) {
-    const { resolve } = await import(dataUrl(hooks));
-    loader.registerHooks({
-      resolve: (specifier: string, context: ResolveHookContext, next: unknown) =>
-        resolve(specifier, context, next, callerTagOf(context)),
-    });
-  } else loader.register(dataUrl(hooks));
+  Module.registerHooks({ resolve: resolveCopy });
   return (await import(listenersUrl)).default;
 }
+
+/** Passes the importer's tag on to the service's files. */
+const resolveCopy: ResolveHookSync = (specifier, context, next) => {
+  const tag = /lockmesh-process=\d+$/.exec(context.parentURL ?? '')?.[0] ?? callerTagOf(context);
+  const found = next(specifier, context);
+  if (!tag || /^lockmesh(\/|$)/.test(specifier)) return found;
+  const { url } = found;
+  if (!url.startsWith('file:') || url.includes('/node_modules/') || url.endsWith(tag)) return found;
+  return { ...found, url: `${url}${url.includes('?') ? '&' : '?'}${tag}` };
+};
 
 /** A service's file is copied even if a package imports it, as `@fastify/autoload` does. */
 function callerTagOf({ conditions, parentURL }: ResolveHookContext): string | undefined {
@@ -125,22 +103,26 @@ function callerTagOf({ conditions, parentURL }: ResolveHookContext): string | un
   return [...conditions].includes('import') ? tags.get(application) : undefined;
 }
 
-/** Hooks that run in a separate thread cannot tell which process has called a package. */
-export const copiesPackageImports: boolean = loader.registerHooks !== undefined;
+/** Replaces a module with one that exports its format, so that the module does not run. */
+const loadFormat: LoadHookSync = (url, context, next) => {
+  const loaded = next(url, context);
+  if (!url.endsWith('?lockmesh-format')) return loaded;
+  return { format: 'module', source: `export default ${JSON.stringify(loaded.format)}` };
+};
 
 const formats = new Map<string, string>();
 
 async function formatOf(url: URL): Promise<string> {
   const known = formats.get(url.href);
   if (known !== undefined) return known;
-  // On some Node versions, any synchronous `load` hook changes how CommonJS files are imported.
-  const hook = loader.registerHooks?.({ load: (await import(dataUrl(hooks))).load });
+  // Remove the hook afterward, because a `load` hook can change how CommonJS files are imported.
+  const hook = Module.registerHooks({ load: loadFormat });
   try {
     const { default: format } = await import(new URL('?lockmesh-format', url).href);
     formats.set(url.href, format);
     return format;
   } finally {
-    hook?.deregister();
+    hook.deregister();
   }
 }
 

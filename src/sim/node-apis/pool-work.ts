@@ -1,7 +1,6 @@
 /** Keeps virtual time still while Node's thread pool works for simulated code. */
 
 import asyncHooks, { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
-import { stackOf } from '../call-sites/call-site.ts';
 import { type Clock, currentRun, enterRun, runIn } from '../world/run-context.ts';
 import { isCallable } from './patch.ts';
 import type { StandIn, StandInCall } from './stand-in.ts';
@@ -27,14 +26,6 @@ export function poolStandIn(label: string): StandIn | undefined {
   const standIn = inPool(label);
   if (label === 'fs.promises.open')
     return async (call, ...args) => withPoolMethods(Object(await standIn(call, ...args)));
-  // Only the first run reads a package for `import()`, so that must take no virtual time.
-  if (label === 'fs.promises.readFile') {
-    return function readFile(call, ...args) {
-      const caller = stackOf(readFile).split('\n')[2] ?? '';
-      if (!caller.includes('node:internal/modules/esm/')) return standIn(call, ...args);
-      return currentRun()?.simulation?.real('import()', () => call.real(...args));
-    };
-  }
   // Without a callback, these two are synchronous.
   if (label === 'crypto.sign' || label === 'crypto.verify')
     return (call, ...args) =>
@@ -60,11 +51,8 @@ function inPool(label: string): StandIn {
     const callback = args.at(-1);
     if (!isCallable(callback)) return runTask(clock, label, () => real(...args));
     const start = (): Promise<unknown[]> => {
-      let finish = (_results: unknown[]): void => {};
-      const finished = new Promise<unknown[]>((resolve) => {
-        finish = resolve;
-      });
-      real(...args.slice(0, -1), (...results: unknown[]) => finish(results));
+      const { promise: finished, resolve } = Promise.withResolvers<unknown[]>();
+      real(...args.slice(0, -1), (...results: unknown[]) => resolve(results));
       return finished;
     };
     void runTask(clock, label, start)
@@ -114,7 +102,7 @@ export function awaitIfAddon(id: number, type: string, resource: object): void {
       hook.disable();
       resolve();
     };
-    // Since Node 24, an addon's callback has no async context.
+    // An addon's callback has no async context.
     const before = (begun: number) => begun === id && enterRun(run);
     const callbacks = { before, after: end, destroy: end, trackPromises: false };
     const hook = createHook(callbacks as HookCallbacks).enable();

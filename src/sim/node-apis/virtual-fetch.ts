@@ -230,12 +230,12 @@ function hasBlob(body: unknown): boolean {
   return ['Blob', 'File', 'FormData'].includes(Object(body)[Symbol.toStringTag]);
 }
 
-/** Returns what `fetch(request)` keeps of the referrer, which depends on the Node version. */
+/** Returns what `fetch(request)` keeps of the referrer. */
 function inheritedFrom({ referrer, referrerPolicy, url }: Request): RequestInit {
   return url ? new Request(new Request(url, { referrer, referrerPolicy })) : {};
 }
 
-/** Creates a blob that takes no real time to read. Node 20 cannot redirect a `Buffer` body. */
+/** Creates a blob that takes no real time to read. */
 function blobOf(bytes: Buffer): Blob {
   return Object.assign(new Blob([bytes as Buffer<ArrayBuffer>]), {
     stream: () => new Response(bytes).body,
@@ -255,7 +255,7 @@ async function readBody(body: unknown, headers: Headers): Promise<Buffer> {
   const encoded = new Response(body as Blob);
   const type = encoded.headers.get('content-type');
   if (type && !headers.has('content-type')) headers.set('content-type', type);
-  // Since Node 24, reading a blob takes real time.
+  // Reading a blob takes real time.
   const reading = encoded.arrayBuffer();
   return Buffer.from(await (currentRun()?.simulation?.real('fetch()', () => reading) ?? reading));
 }

@@ -84,8 +84,7 @@ export class VirtualTimer {
   }
 
   [Symbol.toPrimitive](): number {
-    const timers = numbered.get(this.#clock) ?? [];
-    numbered.set(this.#clock, timers);
+    const timers = numbered.getOrInsertComputed(this.#clock, () => []);
     this.#id ??= firstId + timers.push(this) - 1;
     return this.#id;
   }

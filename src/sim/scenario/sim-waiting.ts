@@ -89,25 +89,23 @@ function waitForPoint(
   { point, node, other }: AwaitedEvent,
   nth: number,
 ): Pending<PointEvent> {
-  let giveUp = (_error: unknown): void => {};
+  const { promise: result, resolve, reject } = Promise.withResolvers<PointEvent>();
   let left = nth;
-  const result = new Promise<PointEvent>((resolve, reject) => {
-    const listener = (event: PointEvent): boolean => {
-      const isNode = node === null || event.host.name === node;
-      const isOther = other === null || event.other === other;
-      if (event.point !== point || !isNode || !isOther) return false;
-      left -= 1;
-      if (left > 0) return false;
-      runState.world.kernel.noteMicrotasks();
-      resolve(event);
-      return true;
-    };
-    runState.points.listen(listener);
-    giveUp = (error) => {
-      runState.points.forget(listener);
-      reject(error);
-    };
-  });
+  const listener = (event: PointEvent): boolean => {
+    const isNode = node === null || event.host.name === node;
+    const isOther = other === null || event.other === other;
+    if (event.point !== point || !isNode || !isOther) return false;
+    left -= 1;
+    if (left > 0) return false;
+    runState.world.kernel.noteMicrotasks();
+    resolve(event);
+    return true;
+  };
+  runState.points.listen(listener);
+  const giveUp = (error: unknown): void => {
+    runState.points.forget(listener);
+    reject(error);
+  };
   return { result, giveUp };
 }
 

@@ -26,7 +26,7 @@ export class Conditions {
    * @returns `met`, which rejects if `isMet` throws, and `giveUp`, which rejects `met`
    */
   until(isMet: () => unknown): { readonly met: Promise<void>; giveUp(error: unknown): void } {
-    const { promise: met, resolve, reject } = withResolvers();
+    const { promise: met, resolve, reject } = Promise.withResolvers<void>();
     const waiting: Waiting = { isMet, resolve, reject };
     if (!this.#test(waiting)) this.#waiting.add(waiting);
     return {
@@ -63,18 +63,4 @@ export class Conditions {
 
 function asyncCondition(): TypeError {
   return new TypeError('Cannot wait: the condition must be synchronous, received a promise');
-}
-
-function withResolvers(): {
-  readonly promise: Promise<void>;
-  readonly resolve: () => void;
-  readonly reject: (error: unknown) => void;
-} {
-  let resolve = (): void => {};
-  let reject = (_error: unknown): void => {};
-  const promise = new Promise<void>((onResolve, onReject) => {
-    resolve = onResolve;
-    reject = onReject;
-  });
-  return { promise, resolve, reject };
 }

@@ -46,7 +46,7 @@ export interface Run {
   /** The scheduled attempt whose work has led to the current code, if it is being watched. */
   readonly attempt?: WatchedAttempt;
   /** Whether the guards are suspended, because Node is reading modules for `load`. */
-  isLinking?: boolean;
+  readonly isLinking?: boolean;
   readonly onViolation: ViolationListener | undefined;
   /** Receives the errors that would crash a real process. */
   readonly onUncaught: ((error: unknown, node: string | undefined) => void) | undefined;

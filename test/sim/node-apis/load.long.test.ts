@@ -1,18 +1,15 @@
 /** `load` with Node's own module loader, and the built package. */
 
-import Module from 'node:module';
 import { expect, test } from 'vitest';
 import { firstLock } from '../../support/first-lock.ts';
 import { save } from '../../system/recipes/frameworks.ts';
 import { Recipes } from '../../system/recipes/recipes.ts';
 
 /** Loads the first file on three nodes. @returns the output, and then the grants or the error */
-async function simulate(files, options = {}) {
+async function simulate(files, options = {}, flags: string[] = []) {
   let output = '';
   await Recipes.use([], async (recipes) => {
     for (const [name, source] of Object.entries(files)) save(recipes, name, source);
-    // A remaining `load` hook would give this file a `require` without a cache, on Node 22.19.
-    recipes.write('later.cjs', 'delete require.cache[__filename];');
     recipes.write(
       'main.mjs',
       `import { runSim } from 'lockmesh/sim';
@@ -22,10 +19,9 @@ async function simulate(files, options = {}) {
         for (const node of sim.nodes)
           node.run(({ load }) => load(url, options).then(() => load(url)));
         await sim.sleep(9000);
-      }).then((it) => console.log(it.grants, 'grants'), (error) => console.log(error.message));
-      await import('./later.cjs');`,
+      }).then((it) => console.log(it.grants, 'grants'), (error) => console.log(error.message));`,
     );
-    const { stderr, stdout } = await recipes.run(process.execPath, 'main.mjs');
+    const { stderr, stdout } = await recipes.run(process.execPath, ...flags, 'main.mjs');
     output = stderr + stdout;
   });
   return output;
@@ -60,16 +56,24 @@ test.each([
   expect(output).toMatch(reason);
 });
 
-test('a dynamic import takes no virtual time', async () => {
-  const output = await simulate({
+const hooksThread = [
+  '--no-deprecation',
+  "--import=data:text/javascript,(await import('node:module')).register('data:text/javascript,')",
+];
+
+test.each([
+  ['without loader hooks', []],
+  ['with loader hooks in a thread', hooksThread],
+])('a dynamic import takes no virtual time, %s', async (_, flags) => {
+  const files = {
     'app.mjs': "setTimeout(() => import('lazy').then(() => import('./late.mjs')), 100);",
     'node_modules/lazy/package.json': '{ "exports": "./index.mjs" }',
     'node_modules/lazy/index.mjs': 'export default 1;',
     'late.mjs':
       "import { createPeer } from 'lockmesh'; " +
       "(await createPeer({ discover: undefined })).withLock('x', Date);",
-  });
-  expect(output).toBe('3 grants\n');
+  };
+  expect(await simulate(files, {}, flags)).toBe('3 grants\n');
 });
 
 test("a package that requires a service's file gets the copy of the calling process", async () => {
@@ -94,7 +98,7 @@ test.each([
   expect(await simulate(files, { copy })).toMatch(expected);
 });
 
-test("a package imports the caller's copy, or the error names the Node version", async () => {
+test("a package imports the caller's copy", async () => {
   const output = await simulate({
     'app.mjs': `import scan from 'scan';
       const { peer } = await scan(new URL('peer.mjs', import.meta.url).href);
@@ -103,7 +107,7 @@ test("a package imports the caller's copy, or the error names the Node version",
       export const peer = await createPeer({ discover: undefined });`,
     'node_modules/scan/index.js': 'module.exports = (url) => import(url);',
   });
-  expect(output).toMatch(Module.registerHooks ? /^3 grants\n$/ : /use Node 22.15 or later/);
+  expect(output).toBe('3 grants\n');
 });
 
 test.each([
