@@ -109,6 +109,8 @@ function isPlainAgent(dispatcher: object | undefined): boolean {
 /** One request with its response. It is also the controller that undici's handlers receive. */
 class Exchange {
   rawHeaders: Buffer[] = [];
+  /** Without this flag, `fetch` takes its own abort for a failure, and follows no redirect. */
+  aborted = false;
   readonly #options: DispatchOptions;
   readonly #handler: Handler;
   /** `null` unless the caller is `fetch`. */
@@ -130,7 +132,9 @@ class Exchange {
 
   abort(reason: unknown): void {
     // `fetch` cancels an unread body during garbage collection, which differs between runs.
-    if (currentRun() || this.#compression === null) this.#fail(reason);
+    if (!currentRun() && this.#compression !== null) return;
+    this.aborted = true;
+    this.#fail(reason);
   }
 
   /** The body is read eagerly, so that the connection is freed even if the caller ignores it. */
