@@ -15,8 +15,9 @@ vi.mock('../../src/sim/run/run-sim.ts', () => ({
 simTest('a replay unsets its variable', {}, async (repeat) => {
   const file = 'test/sim/repeat-on-windows.test.ts';
   const run = (path: string) => `npx vitest run ${path} -t "a.replay.unsets.its.variable"`;
+  const [inCmd, inPowerShell] = [run(`"${file}"`), run(`'${file}'`)];
   expect(String(repeat).split('\n  ').slice(1)).toEqual([
-    `cmd: set "LOCKMESH_SIM_REPLAY=TOKEN" & ${run(`"${file}"`)} & set "LOCKMESH_SIM_REPLAY="`,
-    `PowerShell: $env:LOCKMESH_SIM_REPLAY='TOKEN'; ${run(`'${file}'`)}; $env:LOCKMESH_SIM_REPLAY=$null`,
+    `cmd: set "LOCKMESH_SIM_REPLAY=TOKEN" & ${inCmd} & set "LOCKMESH_SIM_REPLAY="`,
+    `PowerShell: $env:LOCKMESH_SIM_REPLAY='TOKEN'; ${inPowerShell}; $env:LOCKMESH_SIM_REPLAY=$null`,
   ]);
 });

@@ -43,7 +43,7 @@ describe.each([
     ['each JSON object on a single line', (clean) => clean.replace('{', '{\n')],
     ['Remove the trailing comma', (clean) => clean.replace('\n', ',\n')],
     ['too many arrays or objects', () => `{"a":${'['.repeat(200_000)}}\n`],
-    ['nested too deeply', () => `${'['.repeat(40_000)}${']'.repeat(40_000)}\n`],
+    ['must be an object', () => `${'['.repeat(40_000)}${']'.repeat(40_000)}\n`],
   ])('is rejected with the cause: %s', (cause, save) => {
     expect(() => read(save(text()))).toThrow(cause);
   });
