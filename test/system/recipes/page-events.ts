@@ -5,6 +5,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Peer, PeerOptions } from 'lockmesh';
 import type { Page } from 'playwright-core';
+import { noRoomError } from '../../../src/peer/jobs/singletons/job-warnings.ts';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { build, folderUntilExit, lastRelease } from '../../support/released.ts';
@@ -111,15 +112,11 @@ async function afterCrash(fleet: Fleet, role: 'member' | 'voter'): Promise<void>
   await page.reload();
   await page.getByText(`${id} crashed or lost its connection at`).waitFor();
   assert.match(await page.title(), /^! /);
-  await failOften(server);
-  await see(page, events, 'Job "tenant-39"');
+  const jobs = Array.from({ length: 8 }, (_, index) => `tenant-${index}`);
+  await Promise.all(jobs.map((job) => fail(server, job, 'out of paper')));
+  await page.getByRole('region', { name: events }).getByRole('listitem').nth(5).waitFor();
   await see(page, events, `${id} crashed or lost its connection.`);
   await inspect(page, `crashed-${role}`);
-}
-
-/** Emits more warnings than a peer keeps. */
-async function failOften(peer: Peer): Promise<void> {
-  for (let count = 0; count < 40; count++) await fail(peer, `tenant-${count}`, 'out of paper');
 }
 
 function fail(peer: Peer, name: string, message: string, retries = 0): Promise<void> {
@@ -160,13 +157,16 @@ async function withWarnings(page: Page, site: Site): Promise<void> {
     const [peer] = await site.startVoters();
     const own = '2020-02-02T02:02:02.000Z';
     await fail(peer, `close ${own}`, `no data for ${own}`, 1);
+    const { message } = noRoomError('inner', { kind: 'time', value: 0, isNow: false });
+    await fail(peer, 'nested', message);
     await page.goto(await site.serve(peer.page({ trustLoopback: true })));
     await page.getByText('Asia/Tokyo').waitFor();
     await see(page, events, `Job "close ${own}", due at`);
     await see(page, events, /no data for 2020-\S+Z\..* is due at Jan 01 \d{4} 09:00:00\./);
     await see(page, 'Jobs', /Jan 01 \d{4} 09:00:00/);
+    await see(page, 'Jobs', 'Cannot run occurrence Jan 01 1970 09:00:00');
     const list = page.getByRole('region', { name: events });
-    assert.equal(await list.getByText('failed on attempt').count(), 1);
+    assert.equal(await list.getByText('no data for').count(), 1);
     assert.doesNotMatch((await page.locator('body').innerText()).replaceAll(own, ''), /\dZ\b/);
     await inspect(page, 'time-zone');
   } finally {

@@ -13,7 +13,7 @@ const at = Date.UTC(2026, 0, 1, 3);
 const own = '2020-02-02T02:02:02.000Z';
 const job = `a "b" ${own}`;
 const run = { lock: job, fire: at, next: at, startedAt: at, attempt: 1, peer: 'a' } as never;
-const occurrence = { kind: 'time', value: at } as const;
+const occurrence = { kind: 'time', value: at, isNow: false } as const;
 const error = new Error(`No retries are left at ${own} for "x`);
 
 test.each<[string, PeerWarning]>([
