@@ -10,6 +10,7 @@ import { lastRelease, unpack } from '../../support/released.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
 import { due, JobWorld } from './job-world.ts';
 import { dayMs } from './recorded-job.ts';
+import { scheduleOn } from './schedule-on.ts';
 
 const ids = [...'abc'];
 let openOld: typeof openPeer;
@@ -53,6 +54,21 @@ test.each([1, 2])('nothing runs twice in an upgrade and a rollback, seed %i', as
     }
   }
   for (const time of ran) expect(await job.fire(peers, time)).toBe(0);
+});
+
+test('old and new peers take turns with a schedule that lists its recent runs', async () => {
+  const { world, peers } = await meshOf(openPeer, openOld, openOld);
+  const starts: string[] = [];
+  for (const peer of [...peers, ...peers]) {
+    const job = scheduleOn({ world, peer }, 60_000, { catchUp: starts.length && 60_000 });
+    await world.advance(120_000);
+    await world.run(job.stop());
+    expect(job.warnings()).toEqual([]);
+    starts.push(...job.starts);
+  }
+  expect(starts).toEqual(
+    Array.from({ length: 12 }, (_, at) => `${60 * at + 60}#1 at ${60 * at + 60}`),
+  );
 });
 
 test('a backfill runs on new peers while an old peer runs the regular schedule', async () => {

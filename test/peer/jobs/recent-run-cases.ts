@@ -8,19 +8,25 @@ import type { Peer } from '../../../src/peer/api/peer.ts';
 import type { LastRun } from '../../../src/peer/jobs/records/last-run.ts';
 import { recentRuns } from '../../../src/peer/jobs/records/recent-runs.ts';
 import { RecordAccess } from '../../../src/peer/jobs/records/record-access.ts';
-import { defaultLimits } from '../../../src/protocol/model/options.ts';
 import { sizeOf, smallBytesMax } from '../../../src/protocol/model/record.ts';
 import { failureIn } from '../../search/mutation/search.ts';
 import { meshOfThree, type World } from '../../support/world.ts';
 
 const minute = 60_000;
 
+interface Write {
+  readonly run: LastRun;
+  readonly size: number;
+}
+
 interface Stage {
   readonly world: World;
   readonly a: Peer;
   readonly b: Peer;
   /** The schedule's writes so far. */
-  readonly writes: readonly { readonly run: LastRun; readonly size: number }[];
+  readonly writes: readonly Write[];
+  /** Resolves when the next write has been sent. */
+  nextWrite(): Promise<void>;
   /** Returns the number of a due time. The first is 1. */
   numberOf(due: number | Date): number;
   /** Advances to 30 s after a due time. */
@@ -36,7 +42,9 @@ async function onStage(play: (stage: Stage) => Promise<void>): Promise<void> {
   const zero = Math.floor(wall() / minute) * minute;
   const numberOf = (due: number | Date): number => (+due - zero) / minute;
   const pass = (number: number) => world.advance(zero + (number + 0.5) * minute - wall());
-  const writes: Stage['writes'][number][] = [];
+  const writes: Write[] = [];
+  let written = Promise.withResolvers<void>();
+  const nextWrite = () => written.promise;
   const story = (): string[] =>
     recentRuns(lastOf(writes).run)
       .occurrences.toReversed()
@@ -49,11 +57,13 @@ async function onStage(play: (stage: Stage) => Promise<void>): Promise<void> {
   RecordAccess.prototype.writeThroughClose = function (lock, name, content) {
     if (name.startsWith('lockmesh:last:')) {
       writes.push({ run: JSON.parse(content.value), size: sizeOf(name, content) });
+      written.resolve();
+      written = Promise.withResolvers();
     }
     return writeThroughClose.call(this, lock, name, content);
   };
   try {
-    await play({ world, a, b, writes, numberOf, pass, story });
+    await play({ world, a, b, writes, nextWrite, numberOf, pass, story });
   } finally {
     RecordAccess.prototype.writeThroughClose = writeThroughClose;
   }
@@ -66,8 +76,8 @@ function lastOf<T>(list: readonly T[]): T {
 }
 
 /** Runs a job that always fails until its list is full, and returns its largest record. */
-async function largestRecord(name: string, message: string): Promise<Stage['writes'][number]> {
-  let bySize: Stage['writes'] = [];
+export async function largestRecord(name: string, message: string): Promise<Write> {
+  let bySize: Write[] = [];
   await onStage(async ({ a, pass, writes }) => {
     a.schedule(name, minute, () => Promise.reject(new Error(message)));
     await pass(11);
@@ -112,10 +122,7 @@ export const recentRunCases: Readonly<Record<string, () => Promise<void>>> = {
 
   'the due times during a long run are listed as an overlap': () =>
     onStage(async ({ a, numberOf, pass, story, writes }) => {
-      let finish = (): void => {};
-      const slow = new Promise<void>((resolve) => {
-        finish = resolve;
-      });
+      const { promise: slow, resolve: finish } = Promise.withResolvers<void>();
       a.schedule('job', minute, ({ due }) => numberOf(due) === 1 && slow);
       await pass(4);
       deepStrictEqual(story(), ['1 null #1']);
@@ -147,6 +154,15 @@ export const recentRunCases: Readonly<Record<string, () => Promise<void>>> = {
       deepStrictEqual(story(), ['1 succeeded #1', '2-4 unavailable', '5 succeeded #1']);
     }),
 
+  'an attempt that is undone leaves the list as it was': () =>
+    onStage(async ({ a, nextWrite, pass, story, writes }) => {
+      const job = a.schedule('job', minute, () => {});
+      await pass(2);
+      void nextWrite().then(() => job.stop());
+      await pass(3);
+      deepStrictEqual([story(), writes.length], [['1 succeeded #1', '2 succeeded #1'], 6]);
+    }),
+
   'a record with the longest name has room for a full list and long errors': async () => {
     const { run, size } = await largestRecord('n'.repeat(1_010), 'a "long" line\n'.repeat(99));
     deepStrictEqual(recentRuns(run).occurrences.length, 10);
@@ -157,12 +173,6 @@ export const recentRunCases: Readonly<Record<string, () => Promise<void>>> = {
     // JSON needs six characters for each of these control characters.
     const { size } = await largestRecord('n'.repeat(650), '\x01'.repeat(200));
     ok(size <= smallBytesMax, `${size} bytes`);
-  },
-
-  '20,000 schedules with full lists fit beside the largest share of results': async () => {
-    const { run, size } = await largestRecord('n'.repeat(100), 'e'.repeat(200));
-    deepStrictEqual(recentRuns(run).occurrences.length, 10);
-    ok(20_000 * size <= defaultLimits.recordBytesMax / 2, `${size} bytes`);
   },
 };
 

@@ -3,12 +3,15 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { recentRuns } from '../../../src/peer/jobs/records/recent-runs.ts';
+import { latestSavedRun } from '../../../src/peer/jobs/schedules/saved-run-format.ts';
 import { RunDirectory } from '../../../src/peer/runtime/run-directory.ts';
 import { isWindows } from '../../support/systems.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { gate } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
-import { fail, hour, scheduleOn } from './schedule-on.ts';
+import { due } from './job-world.ts';
+import { error, fail, hour, scheduleOn } from './schedule-on.ts';
 
 const hang = () => gate().opened;
 
@@ -46,7 +49,11 @@ function host() {
     readdirSync(path).flatMap((hash) =>
       readdirSync(join(path, hash)).map((name) => join(path, hash, name)),
     );
-  return { append, files, flush, pass, path, runDirectory, start };
+  const recent = () => {
+    const run = latestSavedRun(readFileSync(files().at(-1) ?? '', 'utf8'), expect.unreachable)?.run;
+    return run && recentRuns(run);
+  };
+  return { append, files, flush, pass, path, recent, runDirectory, start };
 }
 
 test('a finished run is not repeated, and leaves one file', async () => {
@@ -118,6 +125,73 @@ test('format 1 is read, and late lines from paused writers are ignored', async (
   ];
   writeFileSync(join(directory, '7'), lines.join(''));
   expect((await start({ catchUp: 0, retries: 1 })).starts).toEqual(['0#4 at 2']);
+});
+
+test('the recent runs and the latest error survive restarts', async () => {
+  const { pass, recent, start } = host();
+  await start();
+  pass(hour);
+  await start({ retries: 1, work: fail });
+  pass(2 * hour);
+  await start({ catchUp: 0 });
+  pass(hour);
+  await start();
+  expect(recent()).toMatchObject({
+    occurrences: [
+      { due: due + 4 * hour, outcome: 'succeeded', attempts: 1 },
+      { due: due + 3 * hour, outcome: 'skipped', firstDue: due + 2 * hour, reason: 'unavailable' },
+      { due: due + hour, outcome: 'failed', attempts: 2 },
+      { due, outcome: 'succeeded', attempts: 1 },
+    ],
+    latestError: { message: error.message },
+  });
+});
+
+/** Saves an interrupted attempt that has a retry left, with `recent` as JSON. */
+function saveInterrupted(path: string, recent: string): void {
+  const directory = join(path, 'df9867ff9d6a162b9bde0872cde2ffec');
+  mkdirSync(directory, { recursive: true });
+  const run =
+    '"peer":"a","fire":1767225600000,"startedAt":1767225600001,"end":null,"lock":"job",' +
+    `"intervalMs":3600000,"attempt":1,"retries":1,"next":1767229200000,"recent":${recent}`;
+  const line = `{"version":1,"sequence":5,"token":20,"savedAt":1767225600002,"run":{${run}}}\n`;
+  writeFileSync(join(directory, '7'), line);
+}
+
+test('the first format of the recent runs is read', async () => {
+  const { path, recent, start } = host();
+  const list =
+    'r0,mjumcm80,1,16 r1,mjuk7gg0,3,rs r2,mjui2ao0,1,0 r3,mjufx4w0,b, ' +
+    's0,mjudrz40,mjubmtc0 s1,mju9hnk0,mju9hnk0 s2,mju7chs0,mju57c00';
+  saveInterrupted(path, `{"list":"${list}","errorAt":1767218401000,"error":"No reply"}`);
+  const earlier = [
+    { due: due - hour, outcome: 'succeeded', attempts: 1, durationMs: 42 },
+    { due: due - 2 * hour, outcome: 'failed', attempts: 3, durationMs: 1_000 },
+    { due: due - 3 * hour, outcome: 'completed', attempts: 1, durationMs: 0 },
+    { due: due - 4 * hour, outcome: null, attempts: 11, durationMs: null },
+    { due: due - 5 * hour, outcome: 'skipped', firstDue: due - 6 * hour, reason: 'overlap' },
+    { due: due - 7 * hour, outcome: 'skipped', firstDue: due - 7 * hour, reason: 'unavailable' },
+    { due: due - 8 * hour, outcome: 'skipped', firstDue: due - 9 * hour, reason: 'unknown' },
+  ];
+  expect(recent()?.latestError).toEqual({ message: 'No reply', at: due - 2 * hour + 1_000 });
+  await start({ retries: 1 });
+  expect(recent()?.occurrences.slice(1)).toEqual(earlier);
+});
+
+test.each([
+  ['null', 'null'],
+  ['of the wrong types', '{"list":[1],"errorAt":"now","error":{}}'],
+  ['of an unknown format', '{"list":"x0,1 r9,1,1,1 s9,1,1 r0,-1,1,1 r0,zzzzzzzzzzzz,1,1"}'],
+  ['oversized', `{"list":"${'r0,1,1,1 '.repeat(20_000)}","error":"${'e'.repeat(100_000)}"}`],
+  ['deeply nested', `${'{"0":'.repeat(50_000)}1${'}'.repeat(50_000)}`],
+])('recent runs that are %s are dropped, and the job continues', async (_, json) => {
+  const { files, path, recent, start } = host();
+  saveInterrupted(path, json);
+  const { starts, warnings } = await start({ retries: 1 });
+  expect(starts).toEqual([expect.stringMatching(/^0#2 /)]);
+  expect(warnings().map(({ type }) => type)).not.toContain('records');
+  expect(recent()?.occurrences).toMatchObject([{ due, outcome: 'succeeded', attempts: 2 }]);
+  expect(files().map((file) => statSync(file).size <= 4_096)).toEqual([true]);
 });
 
 test.each<[string, (text: string) => string]>([
