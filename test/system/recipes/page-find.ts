@@ -15,7 +15,7 @@ export const pageFindCases: Readonly<Record<string, () => Promise<void>>> = {
   'the lock search leaves the arrow keys and the job search alone': () => inChromium(withKeys),
   'the lock search and the job search filter stale rows': () => inChromium(whileStale),
   'the lock table keeps the name of a released semaphore': () => inChromium(withSemaphore),
-  'the lock table and the header fit a width of 320 px': () => inChromium(onSmallPhone),
+  'the tables and the header fit a width of 320 px': () => inChromium(onSmallPhone),
 };
 
 const lockSearch = (page: Page) => page.getByRole('searchbox', { name: 'Find a lock' });
@@ -147,10 +147,12 @@ async function onSmallPhone(page: Page, site: Site): Promise<void> {
   try {
     const [a, b, c] = await site.startVoters();
     await Promise.all(Array.from({ length: 20 }, (_, at) => b.acquire(`invoice:${at}`)));
-    c.acquire('invoice:7').catch(() => {});
+    a.acquire('invoice:7').catch(() => {});
     await runJob(b, 'digest');
     await open(page, site, a);
     await page.getByRole('banner').getByText('Buenos_Aires').waitFor();
+    await c.close();
+    await see(page, 'Voters', 'unreachable');
     for (const width of [640, 320]) {
       await page.setViewportSize({ width, height: 640 });
       await inspect(page, `width-${width}`);
