@@ -164,7 +164,7 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
     await see(page, 'Selected lock', `npx lockmesh steal ${word}`);
     await a.acquire(name, { steal: true });
     hold(b, name);
-    await see(page, 'Handoffs', shown);
+    await page.getByRole('region', { name: 'Handoffs' }).getByTitle(shown).first().waitFor();
     await see(page, 'Lost locks and warnings', shown);
   }
   site.start('stray', { members: true, secret: 'another secret' }).catch(() => {});

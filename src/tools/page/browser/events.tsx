@@ -1,6 +1,7 @@
 /** Renders the dashboard's lists of recent lock handoffs and incidents. */
 
 import type { Overview } from '../snapshot.ts';
+import { LockName } from './lock-name.tsx';
 import { Sign } from './sign.tsx';
 
 export function Handoffs({ handOvers: handoffs }: Overview) {
@@ -14,7 +15,9 @@ export function Handoffs({ handOvers: handoffs }: Overview) {
         {handoffs.map(({ at, name, from, time, to }) => (
           <li key={`${at} ${name}`}>
             <time>{time}</time>
-            <code>{name}</code>
+            <code>
+              <LockName name={name} />
+            </code>
             <span>
               <span class="dim">{from} →</span> {to}
             </span>
