@@ -20,6 +20,7 @@ import { behindNginx } from './nginx.ts';
 import { pageCases } from './page.ts';
 import { pageEventCases } from './page-events.ts';
 import { pageFindCases } from './page-find.ts';
+import { pageJobsCases } from './page-jobs.ts';
 import { pageBehindHttps, pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
@@ -60,6 +61,7 @@ const cases = {
   'Prometheus scrapes three peers, and alerts while they have no quorum': underPrometheus,
   'Prometheus alerts on a failing worker and a removed job under PM2': alertsUnderPm2,
   ...pageCases,
+  ...pageJobsCases,
   ...pageEventCases,
   ...pageFindCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
