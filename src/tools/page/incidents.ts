@@ -120,7 +120,7 @@ function describeEvents(peer: string, { events, status }: PeerReport, now: numbe
     if (kind === 'warning') {
       // Hide outage warnings after recovery, because they would contradict the headline.
       if (outageWarnings.includes(event.warning) && index < lastReady) return [];
-      const text = `${peer}: ${localizeWarning(event.warning, event.message, now)}`;
+      const text = `${peer}: ${localizeWarning(event.warning, joinLines(event), now)}`;
       // A job moves between peers, but any other warning is about the peer that emits it.
       const topic = `${event.job ? '' : peer} ${topicOf(event)}`;
       return { at, kind: event.warning, topic, health: 'warning', text };
@@ -138,4 +138,10 @@ function describeEvents(peer: string, { events, status }: PeerReport, now: numbe
     const isBack = event.state === 'voting' && missing.delete(event.voter);
     return isBack ? { at, kind, health: 'good', text: `${event.voter} is voting again.` } : [];
   });
+}
+
+/** Replaces the line breaks in a quoted error, which the peer has escaped, with spaces. */
+function joinLines({ message, warning }: { message: string; warning: string }): string {
+  const quotesError = warning === 'job-failed' || warning === 'singleton';
+  return quotesError ? message.replace(/(\\x0d)?\\x0a/g, ' ') : message;
 }

@@ -156,7 +156,7 @@ async function withWarnings(page: Page, site: Site): Promise<void> {
   try {
     const [peer] = await site.startVoters();
     const own = '2020-02-02T02:02:02.000Z';
-    await fail(peer, `close ${own}`, `no data for ${own}`, 1);
+    await fail(peer, `close ${own}`, `no data\nfor ${own}`, 1);
     const { message } = noRoomError('inner', { kind: 'time', value: 0, isNow: false });
     await fail(peer, 'nested', message);
     await page.goto(await site.serve(peer.page({ trustLoopback: true })));

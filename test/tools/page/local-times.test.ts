@@ -1,4 +1,4 @@
-/** The dashboard converts the times that lockmesh wrote, and leaves the application's text alone. */
+/** The dashboard converts the times that lockmesh wrote, but not the application's. */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { PeerWarning } from '../../../src/peer/api/events.ts';
