@@ -4,7 +4,7 @@
  * or request waits forever on the stopped clock. Other code keeps its own globals, including fakes.
  */
 
-import { type AsyncResource, createHook } from 'node:async_hooks';
+import { AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import { isInPlace, type Patch, unpatch } from '../node-apis/patch.ts';
 import {
@@ -24,16 +24,23 @@ let undo: (() => void) | undefined;
 let runningId: number | undefined;
 const noAsyncId = -1;
 
+/** The creators of `AsyncResource`s, whose `before` hook still runs in the caller's context. */
+const simulationOf = new WeakMap<object, Simulation>();
+
 const hook = createHook({
   // Node reports only the callbacks of promises that were created under an `init` hook.
   init(_id, type, ...[, resource]: [number, object]) {
+    if (type === 'PROMISE' || !(resource instanceof AsyncResource)) return;
+    const simulation = currentRun()?.simulation;
+    if (simulation === undefined) return;
+    simulationOf.set(resource, simulation);
     // `Test` is the name of node:test's async resources.
-    if (type === 'Test') leaveToRunner(resource as AsyncResource);
+    if (type === 'Test') leaveToRunner(resource, simulation);
   },
   before(id) {
     if (removed.length === 0 || runningId !== undefined) return;
     // Patching is slow, so consecutive late callbacks share one set of patches.
-    if (!isLate()) return leave();
+    if (!isLate() && !simulationOf.get(executionAsyncResource())?.hasEnded) return leave();
     runningId = id;
     undo ??= reapply(removed);
   },
@@ -47,9 +54,8 @@ const hook = createHook({
  * scenario's hook belongs to the test, and must not wait for the stopped clock. A node's hook stays
  * guarded, because a service's shutdown code may call `process.exit()`.
  */
-function leaveToRunner(test: AsyncResource): void {
-  const simulation = currentRun()?.simulation;
-  if (simulation === undefined || currentApplication() !== undefined) return;
+function leaveToRunner(test: AsyncResource, simulation: Simulation): void {
+  if (currentApplication() !== undefined) return;
   const inScope = test.runInAsyncScope.bind(test);
   test.runInAsyncScope = (call, self, ...args) => {
     if (!simulation.hasEnded) return inScope(call, self, ...args);

@@ -274,3 +274,13 @@ test('a node:test hook that a node registers cannot exit the test process', asyn
     test('second', () => log('next'));`);
   expect(output).toEqual(expect.arrayContaining(['The simulated process has exited', 'next']));
 });
+
+test('a function that a node has bound to its context gets no real timer', async () => {
+  const output = await outputOf(`
+    const { AsyncResource } = await import('node:async_hooks');
+    let bound;
+    await simulate(() => (bound = AsyncResource.bind(() => void setTimeout(log, 1, 'timer'))));
+    bound();
+    await sleep(20);`);
+  expect(output).toEqual(['passed']);
+});
