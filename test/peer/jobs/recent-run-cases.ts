@@ -154,6 +154,46 @@ export const recentRunCases: Readonly<Record<string, () => Promise<void>>> = {
       deepStrictEqual(story(), ['1 succeeded #1', '2-4 unavailable', '5 succeeded #1']);
     }),
 
+  'skips that were reported under a wrong clock do not absorb later runs': () =>
+    onStage(async ({ a, pass, story, world }) => {
+      const schedule = () => a.schedule('job', minute, () => {}, { catchUp: 0 });
+      let job = schedule();
+      await pass(1);
+      for (const shiftMs of [100 * minute, -100 * minute]) {
+        await job.stop();
+        world.wallAtZero += shiftMs;
+        job = schedule();
+        await world.advance(12_000);
+      }
+      await pass(3);
+      await job.stop();
+      await pass(4);
+      schedule();
+      await pass(5);
+      deepStrictEqual(story(), [
+        '1 succeeded #1',
+        '2 succeeded #1',
+        '3 succeeded #1',
+        '4-4 unavailable',
+        '5 succeeded #1',
+      ]);
+    }),
+
+  'a series of skips never ends before it starts, even if the interval has changed': () =>
+    onStage(async ({ a, pass, world, writes }) => {
+      const first = a.schedule('job', minute, () => {});
+      await pass(1);
+      await first.stop();
+      await pass(10);
+      const second = a.schedule('job', minute, () => {}, { catchUp: 0 });
+      await world.advance(12_000);
+      await second.stop();
+      const third = a.schedule('job', 10 * minute, () => {}, { catchUp: 0 });
+      await world.run(third.run(), 1_000);
+      const [, skips] = recentRuns(lastOf(writes).run).occurrences;
+      ok(skips?.outcome === 'skipped' && skips.firstDue <= skips.due, JSON.stringify(skips));
+    }),
+
   'an attempt that is undone leaves the list as it was': () =>
     onStage(async ({ a, nextWrite, pass, story, writes }) => {
       const job = a.schedule('job', minute, () => {});
