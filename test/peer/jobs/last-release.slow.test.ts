@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
+import type { observePeer } from '../../../src/tools/observer/index.ts';
+import { answered, observable } from '../../support/observed-mesh.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { lastRelease, unpack } from '../../support/released.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
@@ -14,18 +16,20 @@ import { scheduleOn } from './schedule-on.ts';
 
 const ids = [...'abc'];
 let openOld: typeof openPeer;
+let observeOld: typeof observePeer;
 
 beforeAll(async () => {
   const folder = await unpack(lastRelease);
   symlinkSync(join(projectRoot(), 'node_modules'), join(folder, 'node_modules'));
   openOld = (await import(join(folder, 'test/support/world.ts'))).openPeer;
+  observeOld = (await import(join(folder, 'src/tools/observer/index.ts'))).observePeer;
   return () => rmSync(folder, { recursive: true });
 });
 
 async function meshOf(...opens: [typeof openPeer, typeof openPeer, typeof openPeer]) {
   const world = new World();
   const peers = await Promise.all(
-    opens.map((open, at) => open(world, voterOptions(ids[at] ?? '', ids))),
+    opens.map((open, at) => open(world, voterOptions(ids[at] ?? '', ids), observable)),
   );
   await world.run(Promise.all(peers.map((peer) => peer.ready())));
   return { world, job: new JobWorld(world), peers: peers as Peer[] };
@@ -69,6 +73,15 @@ test('old and new peers take turns with a schedule that lists its recent runs', 
   expect(starts).toEqual(
     Array.from({ length: 12 }, (_, at) => `${60 * at + 60}#1 at ${60 * at + 60}`),
   );
+});
+
+test('an old peer reports a run in progress as running in the recent runs', async () => {
+  const { world, peers } = await meshOf(openPeer, openPeer, openOld);
+  const [a, , c] = peers as [Peer, Peer, Peer];
+  a.schedule('job', 60_000, () => new Promise(() => {}));
+  await world.advance(60_000);
+  const { jobs } = await answered(world, observeOld(c).jobs({ name: 'job' }));
+  expect(jobs).toMatchObject([{ outcome: 'running', recent: [{ outcome: 'running' }] }]);
 });
 
 test('a backfill runs on new peers while an old peer runs the regular schedule', async () => {
