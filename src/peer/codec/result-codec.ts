@@ -81,7 +81,8 @@ function findChange(sent: unknown, received: unknown, path: string): Change | nu
     return isDeepStrictEqual(value, copy) ? null : { path, part: value };
   for (const key of Object.keys(value)) {
     const change = findChange(value[key], copy[key], `${path}.${key}`);
-    if (change !== null) return isFragile(key) ? { ...change, part: key } : change;
+    if (change === null) continue;
+    return isFragile(key) && !Object.hasOwn(copy, key) ? { ...change, part: key } : change;
   }
   return null;
 }

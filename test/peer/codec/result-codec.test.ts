@@ -62,3 +62,7 @@ test('under fake timers, a real date is accepted, unless it has a field or is a 
   for (const each of special)
     expect(() => encodeResult(each)).toThrow('would not be preserved by serialization');
 });
+
+test('a key that is preserved is not blamed for its value', () => {
+  expect(() => encodeResult({ '\uFEFFid': () => {} })).toThrow('Return plain data');
+});
