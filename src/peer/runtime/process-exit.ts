@@ -6,6 +6,7 @@ import { nodeTimers } from './node-timers.ts';
 import { listsActiveResources } from './other-runtimes.ts';
 
 export interface Exit {
+  readonly code: number;
   /**
    * Whether the process is exiting because its event loop is empty. Only then do promise callbacks
    * still run after the `exit` listeners.
@@ -44,12 +45,12 @@ function onBeforeExit(): void {
   timer.unref();
 }
 
-function onExit(): void {
+function onExit(code: number): void {
   const mayRun = (work: RegExp): boolean =>
     !listsActiveResources || process.getActiveResourcesInfo().some((kind) => work.test(kind));
   const leavesWork = mayRun(childOrThread) || (mayRun(fileOperation) && mayUseIoUring());
   keepingExitCode(() => {
-    for (const callback of callbacks) callback({ isIdle, leavesWork });
+    for (const callback of callbacks) callback({ code, isIdle, leavesWork });
     if (leavesWork) abortAtExit(finishInterruptedAborts);
   });
 }

@@ -59,8 +59,11 @@ function findCrashes(report: MeshReport): DepartureReport[] {
   return [...latest.values()].sort(newestFirst);
 }
 
+/** A member does not reconnect to a former voter, so only the voters' crash reports count. */
 function departuresOf({ peers }: MeshReport): DepartureReport[] {
-  return peers.flatMap(({ report }) => report?.departures ?? []);
+  return peers.flatMap(({ report, role }) => {
+    return report?.departures?.filter(({ graceful }) => graceful || role === 'voter') ?? [];
+  });
 }
 
 function isPresent(peer: string, { peers }: MeshReport): boolean {

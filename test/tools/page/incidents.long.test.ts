@@ -1,11 +1,14 @@
 /** Which crashes and shutdowns the dashboard shows, and for how long, on a manual clock. */
 
 import { expect, test } from 'vitest';
+import { MeshPeer } from '../../../src/peer/mesh-peer.ts';
+import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import type { Exit } from '../../../src/peer/runtime/process-exit.ts';
 import type { MeshReport } from '../../../src/tools/observer/report.ts';
 import { History } from '../../../src/tools/page/history.ts';
 import { describeMesh } from '../../../src/tools/page/overview.ts';
 import { answered, observedMesh } from '../../support/observed-mesh.ts';
-import { openPeer, voterOptions } from '../../support/world.ts';
+import { voterOptions } from '../../support/world.ts';
 
 const lease = 120_000;
 const calm = { health: 'good', crashes: null, incidents: [] };
@@ -23,13 +26,27 @@ async function startMesh() {
     const report = change(await answered(world, observer.report()));
     return describeMesh(report, await answered(world, observer.locks()), new History());
   }
+  const exitHooks = new Map<string, (exit: Exit) => void>();
   async function startMember(id: string) {
     const options = { ...voterOptions(id, ['a', 'b', 'c']), listen: undefined, members: true };
-    const member = await openPeer(world, { ...options, lease }, { isObservable: true });
+    const runtime = world.runtime(id, { isObservable: true });
+    runtime.atExit = (hook) => {
+      exitHooks.set(id, hook);
+      return () => {};
+    };
+    const member = await MeshPeer.open(
+      resolveOptions({ ...options, lease, logger: false }),
+      runtime,
+    );
     await world.run(member.ready());
     return member;
   }
-  return { ...mesh, look, startMember };
+  async function exit(id: string, code: number) {
+    exitHooks.get(id)?.({ code, isIdle: false, leavesWork: false });
+    await world.settle();
+    world.network.crash(id);
+  }
+  return { ...mesh, exit, look, startMember };
 }
 
 test('a crash is at the top for ten minutes, and stays in the list after that', async () => {
@@ -83,4 +100,33 @@ test('one voter that reports departures is enough to show a crash', async () => 
     return { ...mesh, peers };
   });
   expect(overview).toMatchObject(crashed);
+});
+
+test.each([
+  { code: 0, holdsLock: false, health: 'good' },
+  { code: 0, holdsLock: true, health: 'warning' },
+  { code: 1, holdsLock: false, health: 'warning' },
+])(
+  'the health is $health after a member exits with code $code (holds a lock: $holdsLock)',
+  async ({ code, health, holdsLock }) => {
+    const { exit, look, startMember, world } = await startMesh();
+    const script = await startMember('script');
+    const lock = await world.run(script.acquire('backup'));
+    if (!holdsLock) await world.run(lock.release());
+    await exit('script', code);
+    expect(await look()).toMatchObject({ health });
+  },
+);
+
+test("a member's broken link to a former voter does not count as a crash", async () => {
+  const { look } = await startMesh();
+  const overview = await look((mesh) => {
+    const departures = [{ at: mesh.at, peer: 'former-voter', graceful: false }];
+    const peers = mesh.peers.map((peer) => {
+      if (peer.id !== 'm' || peer.report === null) return peer;
+      return { ...peer, report: { ...peer.report, departures } };
+    });
+    return { ...mesh, peers };
+  });
+  expect(overview).toMatchObject(calm);
 });
