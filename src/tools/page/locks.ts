@@ -11,6 +11,7 @@ import {
   lockCells,
   waitingCalls,
 } from '../report/lock-rows.ts';
+import { exactMatches } from '../report/lock-search.ts';
 import { describeUnanswered } from '../report/summary.ts';
 import { commandFor, formatCount } from '../report/text.ts';
 import type { ChosenLock, Claim, Row } from './snapshot.ts';
@@ -39,14 +40,16 @@ export function describeQueue(row: LockRow, { at }: LocksReport): string {
  * @param count the total number of rows, including those that are not shown
  */
 export function lockTableNote(found: LocksReport, count: number, search: string): string {
+  const leadsWithMatch = count > 1 && exactMatches(found.locks, search).length > 0;
+  const order = leadsWithMatch ? 'exact match first, then longest wait' : 'longest wait first';
   const unanswered = describeUnanswered(found);
   const note = (text: string): string => (unanswered ? `${text} ${unanswered}` : text);
   if (found.truncated || count > rowsMax) {
     const all = formatCount(found.truncated ? found.total : count, 'lock');
     const shown = Math.min(count, rowsMax);
-    return note(`Showing ${shown} of ${all}, longest wait first. Search to find the others.`);
+    return note(`Showing ${shown} of ${all}, ${order}. Search to find the others.`);
   }
-  if (count > 0) return note(`${formatCount(count, 'lock')}, longest wait first.`);
+  if (count > 0) return note(`${formatCount(count, 'lock')}, ${order}.`);
   if (search !== '') return note(`No locks found matching "${printable(search)}".`);
   return note(unanswered ? 'No locks found.' : 'No locks are held, and no calls are waiting.');
 }

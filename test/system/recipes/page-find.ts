@@ -15,6 +15,7 @@ export const pageFindCases: Readonly<Record<string, () => Promise<void>>> = {
   'the lock search leaves the arrow keys and the job search alone': () => inChromium(withKeys),
   'the lock search and the job search filter stale rows': () => inChromium(whileStale),
   'the lock table keeps the name of a released semaphore': () => inChromium(withSemaphore),
+  'the lock table and the handoffs show a short name whole': () => inChromium(withShortName),
   'the tables and the header fit a width of 320 px': () => inChromium(onSmallPhone),
 };
 
@@ -53,6 +54,7 @@ async function byExactName(page: Page, site: Site, count: number): Promise<void>
     await lockSearch(page).fill(text);
     await seeFirstAndSelected(page, name);
     await see(page, 'Selected lock', 'orders-3 token');
+    await see(page, 'Locks', 'exact match first, then longest wait');
   }
   // This lock is free, so the holder of a similar name would mislead.
   await lockSearch(page).fill('invoice:3');
@@ -138,6 +140,27 @@ async function withSemaphore(page: Page, site: Site): Promise<void> {
   for (const holder of ['orders-2', 'orders-1']) {
     await page.getByRole('row', { name: `exports ${holder}` }).click();
     await see(page, 'Selected lock', `${holder} token`);
+  }
+}
+
+async function withShortName(page: Page, site: Site): Promise<void> {
+  const [a] = await site.startVoters({ members: true });
+  const first = await site.start('orders-7d9f8b6c5d-x2x4q-3fd2d1e357');
+  const second = await site.start('orders-7d9f8b6c5d-k8m2p-c56d870f46');
+  await first.acquire('import:catalog');
+  await open(page, site, a);
+  // The waiter keeps the lock in every sample, so that the handoff is not missed.
+  a.acquire('import:catalog').catch(() => {});
+  await see(page, 'Selected lock', 'orders-1waiting for');
+  await second.acquire('import:catalog', { steal: true });
+  await see(page, 'Handoffs', second.id);
+  for (const width of [1_280, 992, 640, 320]) {
+    await page.setViewportSize({ width, height: 900 });
+    await inspect(page, `short-name-${width}`);
+    const cut = await page.evaluate(`[...document.querySelectorAll('.lock-name > :first-child')]
+      .filter((start) => start.scrollWidth > start.clientWidth)
+      .map((start) => start.closest('section').ariaLabel)`);
+    assert.deepEqual({ width, cut }, { width, cut: [] });
   }
 }
 
