@@ -150,7 +150,7 @@ async function byKeyboard(page: Page, site: Site): Promise<void> {
 }
 
 async function withOddNames(page: Page, site: Site): Promise<void> {
-  const [a, b] = await site.startVoters();
+  const [a, b, c] = await site.startVoters();
   const markup = '</script><img src=x onerror=console.log(1)>&lock=#';
   await page.goto(await site.serve(a.page({ trustLoopback: true })));
   for (const [name, shown, word] of [
@@ -162,8 +162,10 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
     await b.acquire(name);
     await page.getByRole('button', { name: shown }).click();
     await see(page, 'Selected lock', `npx lockmesh steal ${word}`);
+    // Without a waiter, a sample that overlaps the steal omits the lock, and misses the handoff.
+    hold(c, name);
+    await see(page, 'Selected lock', 'orders-3waiting for');
     await a.acquire(name, { steal: true });
-    hold(b, name);
     await page.getByRole('region', { name: 'Handoffs' }).getByTitle(shown).first().waitFor();
     await see(page, 'Lost locks and warnings', shown);
   }
