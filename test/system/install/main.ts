@@ -15,13 +15,13 @@ import { createProject, fail, place, requireQuietInstall, run } from './place.ts
 const tools = {
   '@arethetypeswrong/cli': '0.18.5',
   '@prometheus-io/client': '0.16.1',
-  '@types/node': '22.20.8',
+  '@types/node': '26.6.13',
   esbuild: '0.28.2',
   'fast-check': '4.10.2',
   jest: '30.5.2',
   'prom-client': '15.1.3',
   publint: '0.3.25',
-  typescript: '6.0.3',
+  typescript: '7.1.2',
   'typescript-5': 'npm:typescript@5.9.3',
   vitest: '4.1.12',
 };

@@ -1,7 +1,7 @@
 /** Runs Node for Windows: directly on Windows, and under Wine elsewhere. */
 
 import { spawnSync } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
 
@@ -27,7 +27,20 @@ export function openWindowsNode(options: RunOptions = {}): (...args: string[]) =
   });
   // Node refuses Windows 7, which is the default of Wine 8.
   run('wine', ['winecfg', '-v', 'win10']);
+  hideVirtualAlloc2(node);
   return (...args) => run('wine', [node, ...args], options);
+}
+
+/**
+ * Renames the function that V8 looks up, so that it reserves memory as on an older Windows. With
+ * the `VirtualAlloc2` of Wine 8, it crashes at startup.
+ */
+function hideVirtualAlloc2(node: string): void {
+  const program = readFileSync(node);
+  const offset = program.indexOf('VirtualAlloc2\0');
+  if (offset === -1) return;
+  program.write('VirtualAlloc_', offset);
+  writeFileSync(node, program);
 }
 
 function run(program: string, args: readonly string[], options: RunOptions = {}): string {
