@@ -59,11 +59,8 @@ function findCrashes(report: MeshReport): DepartureReport[] {
   return [...latest.values()].sort(newestFirst);
 }
 
-/** A member does not reconnect to a former voter, so only the voters' crash reports count. */
 function departuresOf({ peers }: MeshReport): DepartureReport[] {
-  return peers.flatMap(({ report, role }) => {
-    return report?.departures?.filter(({ graceful }) => graceful || role === 'voter') ?? [];
-  });
+  return peers.flatMap(({ report }) => report?.departures ?? []);
 }
 
 function isPresent(peer: string, { peers }: MeshReport): boolean {

@@ -117,16 +117,3 @@ test.each([
     expect(await look()).toMatchObject({ health });
   },
 );
-
-test("a member's broken link to a former voter does not count as a crash", async () => {
-  const { look } = await startMesh();
-  const overview = await look((mesh) => {
-    const departures = [{ at: mesh.at, peer: 'former-voter', graceful: false }];
-    const peers = mesh.peers.map((peer) => {
-      if (peer.id !== 'm' || peer.report === null) return peer;
-      return { ...peer, report: { ...peer.report, departures } };
-    });
-    return { ...mesh, peers };
-  });
-  expect(overview).toMatchObject(calm);
-});
