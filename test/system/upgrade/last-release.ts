@@ -17,6 +17,7 @@ import { readFlags, runCases } from '../../support/run-cases.ts';
 import {
   compile,
   confirm,
+  read,
   runTests,
   sourcesIn,
   useCurrentBuild,
@@ -34,6 +35,16 @@ const programTests = [
   'test/tidy/streams.long.test.ts',
   'test/tools/metrics/opentelemetry.test.ts',
 ];
+
+/** The edits that the changelog's upgrade steps require in those tests. */
+const upgradeSteps = [
+  {
+    file: 'test/tools/metrics/opentelemetry.test.ts',
+    before: 'advance(41_000);\n  await world.run(peer.close());',
+    after: 'advance(41_000);\n  await world.run(peer.close({ drain: 0 }));',
+  },
+];
+
 const reviewed = ['test/peer/elections', 'test/peer/jobs', 'test/peer/locks'];
 
 const flags = readFlags('[--file TEXT]\n--file selects tests by their paths.', {
@@ -70,7 +81,12 @@ function replaceSource(folder: string, commit: string): void {
 async function prepare(): Promise<string> {
   const folder = await unpack(lastRelease);
   replaceSource(folder, lastRelease.commit);
-  useCurrentBuild(folder);
+  await useCurrentBuild(folder);
+  for (const { after, before, file } of upgradeSteps) {
+    const text = read(folder, file);
+    assert(text.includes(before), `${file} no longer needs its upgrade step`);
+    write(folder, file, text.replace(before, after));
+  }
   compile(folder, [...sourcesIn(folder, 'test'), ...sourcesIn(folder, 'examples')]);
   return folder;
 }
