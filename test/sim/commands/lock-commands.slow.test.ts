@@ -9,6 +9,17 @@ import type { Lock } from '../../../src/peer/api/lock.ts';
 import { type LockSubject, lockCommands } from '../../../src/sim/fast-check.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
+/** Returns the details of a property's run, instead of throwing if it fails. */
+async function check(property, parameters) {
+  let details: unknown;
+  const onAllRunsComplete = (received: unknown): void => {
+    details = received;
+  };
+  const plugins = [() => ({ onAllRunsComplete })];
+  await fc.assert(property, { ...parameters, noDefaultPlugins: true, plugins });
+  return details;
+}
+
 test.each([
   [3, 'majority', 3, false],
   [4, 'majority', undefined, true],
@@ -40,7 +51,7 @@ test('lockCommands(): a lock that ignores its holder fails, shrunk to two comman
   const property = fc.asyncProperty(lockCommands(), (script) => {
     return runSim({ shrink: false }, (sim) => script.run(sim, everybody)).then(() => {});
   });
-  const { failed, counterexample } = await fc.check(property, { seed: 1, numRuns: 60 });
+  const { failed, counterexample } = await check(property, { seed: 1, numRuns: 60 });
   expect(failed).toBe(true);
   expect(counterexample?.[0].commands).toHaveLength(2);
 });
@@ -101,7 +112,7 @@ test.each([
       );
       return play.then(() => {});
     });
-    const { failed, counterexample } = await fc.check(property, { seed: 2, numRuns: 100 });
+    const { failed, counterexample } = await check(property, { seed: 2, numRuns: 100 });
     expect(failed).toBe(true);
     const commands = counterexample?.[0].commands ?? [];
     expect(commands.map((command) => command.do)).toContain(act);

@@ -129,10 +129,11 @@ const calls: HolderCalls = {
     throw new Error('An uncaught exception');
   },
   exitInRead() {
-    void promises.readFile(library);
+    // `readFile` would be a single task on a thread, which never uses io_uring.
+    void promises.open(library);
     process.exit(1);
   },
-  crashInRead: () => void promises.readFile(`${library}.missing`),
+  crashInRead: () => void promises.open(`${library}.missing`),
   pause(how) {
     const links = [...sockets];
     if (how === 'without its file') unlinkSync(file);

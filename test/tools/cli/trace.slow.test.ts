@@ -207,7 +207,7 @@ describe('large input', () => {
     write('full', '');
     fs.truncateSync(join(cwd, 'full'), 1_000_000_000);
     expect(run('full')).toEqual(
-      answer(2, 'Cannot read full: the input is too large for the heap (limit: 9 MB)'),
+      answer(2, 'Cannot read full: the input is too large for the heap (limit: 11 MB)'),
     );
   });
 
