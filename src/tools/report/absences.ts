@@ -8,6 +8,9 @@ import type { MeshReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
 import { isUnresponsive, reportingPeers } from './findings-model.ts';
 
+/** How long a voter may take to query a listed address again. */
+const staleResponseMs = 15_000;
+
 /** Returns the addresses that a voter finds unresponsive and that belong to no reported peer. */
 export function unresponsiveAddresses(report: MeshReport): readonly AddressStatus[] {
   const known = addressesOfPeers(report);
@@ -25,9 +28,18 @@ export function countAbsent(report: MeshReport): number {
   const [voter] = votersOf(report);
   if (voter === undefined) return 0;
   const present = [voter.id, ...voter.members].filter((id) => !isUnresponsive(id, report));
+  const accounted = [...present, ...recentShutdowns(report)];
   return listedBy(voter).filter(({ result, detail }) => {
-    return result === 'answers' ? !present.includes(detail ?? '') : result !== 'refuses';
+    return result === 'answers' ? !accounted.includes(detail ?? '') : result !== 'refuses';
   }).length;
+}
+
+/** Returns the peers that have just shut down, and whose last response may still be listed. */
+function recentShutdowns(report: MeshReport): string[] {
+  return reportingPeers(report)
+    .flatMap((peer) => peer.report.departures ?? [])
+    .filter(({ at, graceful }) => graceful && report.at - at < staleResponseMs)
+    .map(({ peer }) => peer);
 }
 
 /** Returns the addresses of all peers in the report, including peers that did not respond. */

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { status } from '../../../src/tools/cli/status.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
+import { countAbsent } from '../../../src/tools/report/absences.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
 import { lockCells, lockRows } from '../../../src/tools/report/lock-rows.ts';
 import { answered, observable, observedMesh } from '../../support/observed-mesh.ts';
@@ -36,4 +37,19 @@ test('during the first lease, status reports that the voters are recovering', as
   );
   expect([exitCode, lines[0]]).toMatchObject([1, { text }]);
   expect(JSON.stringify(lines)).not.toContain('query one of them');
+});
+
+test.each([
+  { absent: 0, agoMs: 1_000, graceful: true },
+  { absent: 1, agoMs: 1_000, graceful: false },
+  { absent: 1, agoMs: 60_000, graceful: true },
+])('the last response of a departed peer counts as $absent absences: %o', async (row) => {
+  const { world, observer } = await observedMesh(['a', 'b', 'c']);
+  const mesh = await answered(world, observer.report());
+  const [voter] = mesh.peers;
+  const address = '10.0.0.9:7400';
+  const discovery = { list: [address], addresses: [{ address, result: 'answers', detail: 'x' }] };
+  const departures = [{ at: mesh.at - row.agoMs, peer: 'x', graceful: row.graceful }];
+  const report = { ...voter.report, departures, status: { ...voter.report.status, discovery } };
+  expect(countAbsent({ ...mesh, peers: [{ ...voter, report }] })).toBe(row.absent);
 });
