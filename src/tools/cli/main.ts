@@ -42,5 +42,6 @@ function sentenceOf({ message }: CommanderError): string {
   return message
     .replace(/^error: (.)/, (_, first: string) => first.toUpperCase())
     .replace(/^(Unknown option '[^=]*)=.*'/s, "$1'") // the value may be a secret
+    .replace(/^(Too many arguments.*? got \d+): .*/s, '$1') // so may a stray argument
     .replace(/\n\((Did you mean .*)\)$/, '. $1');
 }

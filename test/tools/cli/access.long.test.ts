@@ -23,6 +23,8 @@ test.each([
   ['status --jsno', 'Did you mean --json?'],
   ['status --password=hunter2', "Unknown option '--password'"],
   ['status extra', 'Too many arguments'],
+  ['status ws://me:hunter2@127.0.0.1:1', 'Expected 0 arguments but got 1. See'],
+  ['locks a --secret new old\nhunter2', 'Expected 1 argument but got 2. See'],
   ['steal', "argument 'name'"],
   ['status', 'set LOCKMESH_URL'],
   ['doctor', 'specified. Set LOCKMESH_DISCOVER'],
