@@ -129,7 +129,7 @@ export class Queries {
   #snapshotOf({ sights, unanswered, isCut }: Looked, onlyName: string | null): LocksSnapshot {
     const wall = Math.floor(this.#context.runtime.wall());
     const own = this.#local(onlyName);
-    const ownWaiting = byName(own.pending);
+    const ownWaiting = Map.groupBy(own.pending, ({ name }) => name);
     const { held } = own;
     const pending: LockInfo[] = [];
     for (const round of sights) {
@@ -148,16 +148,6 @@ export class Queries {
     pending.push(...[...ownWaiting.values()].flat());
     return { held, pending, unanswered: [...unanswered], truncated: isCut };
   }
-}
-
-function byName(infos: readonly LockInfo[]): ReadonlyMap<string, LockInfo[]> {
-  const all = new Map<string, LockInfo[]>();
-  for (const info of infos) {
-    const same = all.get(info.name);
-    if (same === undefined) all.set(info.name, [info]);
-    else same.push(info);
-  }
-  return all;
 }
 
 /**

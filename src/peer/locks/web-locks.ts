@@ -7,7 +7,7 @@ import type { Locks, LocksSnapshot, QueryOptions } from '../api/web-locks.ts';
 import { describeValue } from '../api/words.ts';
 import type { PeerContext } from '../driver/peer-context.ts';
 import { unawaited } from '../events/unawaited.ts';
-import { callbackOf, type RawOptions, suggestOption } from '../options/checks.ts';
+import { type RawOptions, suggestOption, throwInvalid } from '../options/checks.ts';
 import { bindMethods } from '../runtime/bind-methods.ts';
 import { callWithLock } from './callback-call.ts';
 import type { Calls } from './calls.ts';
@@ -39,7 +39,12 @@ export class WebLocks implements Locks {
   request<T>(name: string, first: unknown, second?: unknown): Promise<Awaited<T>> {
     const callSite = this.#calls.scope.sampleCallSite();
     return unawaited(() => {
-      const { options, callback } = callbackOf<Lock | null, T>(first, second);
+      const options = second === undefined ? undefined : first;
+      const last = second === undefined ? first : second;
+      if (typeof last !== 'function') {
+        throwInvalid('acquire', 'the last argument must be a function', last);
+      }
+      const callback = last as (lock: Lock | null) => T;
       const validated = webLocksRequestOf(name, options);
       refuseUnsupported(name, validated);
       const { claim, ifAvailable, raw, steal } = validated;

@@ -107,24 +107,6 @@ export function suggestOption(name: string, known: readonly string[]): string {
   return meant === undefined ? '' : ` Did you mean ${meant}?`;
 }
 
-/**
- * Splits the last two arguments of a call into the optional options and the callback.
- *
- * @throws `TypeError` if the last argument is not a function
- */
-export function callbackOf<Granted, T>(
-  first: unknown,
-  second: unknown,
-): { readonly options: unknown; readonly callback: (granted: Granted) => T } {
-  const [options, callback] = second === undefined ? [undefined, first] : [first, second];
-  if (isCallback<Granted, T>(callback)) return { options, callback };
-  return throwInvalid('acquire', 'the last argument must be a function', callback);
-}
-
-function isCallback<Granted, T>(value: unknown): value is (granted: Granted) => T {
-  return typeof value === 'function';
-}
-
 export function requireWork(work: unknown, act: string): void {
   if (typeof work !== 'function') throwInvalid(act, 'the "work" argument must be a function', work);
 }
