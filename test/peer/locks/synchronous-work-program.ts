@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { closeSync } from 'node:fs';
 import { createPeer, type Lock, type Peer } from '../../../src/peer/index.ts';
+import { NodeRuntime } from '../../../src/peer/runtime/node-runtime.ts';
 import { takeOrders } from '../../support/parent.ts';
 
 type Work = (lock?: { readonly throwIfLost?: () => void } | null) => void;
@@ -86,7 +87,17 @@ const calls: Record<string, (peer: Peer, name: string, work: Work) => Promise<un
   ready: (peer, _, work) => peer.ready().then(() => work()),
 };
 
-const peer = await createPeer({ ...JSON.parse(process.argv[2] ?? ''), logger: false });
+/**
+ * Makes the peer's clock count only the work, so that no write looks slow on a loaded machine. A
+ * slow write admits further runs (rule 15.37), which an exit over TLS may fail to undo (rule 15.1).
+ */
+function hideWaits(workedMs: () => number): void {
+  const startedAt = performance.now();
+  NodeRuntime.prototype.monotonic = () => startedAt + workedMs();
+}
+
+const setup = JSON.parse(process.argv[2] ?? '');
+const peer = await createPeer({ ...setup, logger: false });
 const losses: string[] = [];
 peer.on('lost', (_, error) => losses.push(error.message));
 const cell = new Int32Array(new SharedArrayBuffer(4));
@@ -127,17 +138,21 @@ const orders: InstanceOrders = {
   },
   async runJobs(ids, end) {
     const started: string[] = [];
+    const jobMs = 30;
+    const endProcess = (): void => {
+      process.send?.([{ type: 'started', started }]);
+      if (end !== 'throw') process.exit(1);
+      closeSync(2); // keeps the stack trace out of the test's output
+      throw new Error('An expected crash');
+    };
     const work = ({ name }: Lock): void => {
       started.push(name);
-      Atomics.wait(cell, 0, 0, end ? 30 : 0);
-      if (end === undefined || started.length > 1) return;
-      (end === 'timer' ? setTimeout : setImmediate)(() => {
-        process.send?.([{ type: 'started', started }]);
-        if (end !== 'throw') process.exit(1);
-        closeSync(2); // keeps the stack trace out of the test's output
-        throw new Error('An expected crash');
-      });
+      if (end === undefined) return;
+      // This comes first, so that the timer is due when the work returns.
+      if (started.length === 1) (end === 'timer' ? setTimeout : setImmediate)(endProcess);
+      Atomics.wait(cell, 0, 0, jobMs);
     };
+    if (end !== undefined && setup.tls) hideWaits(() => started.length * jobMs);
     const job = peer.singleton('message', work, { per: 'fire', remember: 60_000 });
     await Promise.all(ids.map((id) => job(id)));
     return started;

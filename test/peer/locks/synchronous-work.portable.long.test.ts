@@ -142,7 +142,7 @@ describe('over TLS', () => {
   });
 
   test.each(['exit', 'timer'] as const)(
-    'a batch of jobs loses none at an early %s',
+    'a batch of jobs with fast writes loses none at an early %s',
     async (end) => {
       await expectNoLostJob(end, { ...mesh, id: end }, instances['tls-voter']);
     },
