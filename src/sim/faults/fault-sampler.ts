@@ -57,7 +57,8 @@ export class FaultSampler {
     return others.length === 0 ? host : this.random.pick(others);
   }
 
-  target(host: number = this.host()): Target {
+  target(): Target {
+    const host = this.host();
     return { host, other: this.peerOf(host) };
   }
 

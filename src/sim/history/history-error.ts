@@ -1,4 +1,4 @@
-/** Defines the error for a history that cannot be read, checked or exported. */
+/** Defines the error for a history that cannot be read or checked. */
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
 import { printable } from '../../peer/api/printable.ts';

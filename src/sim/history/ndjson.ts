@@ -64,14 +64,11 @@ export function formatHistory(history: readonly HistoryOperation[]): string {
 }
 
 /** @throws {HistoryError} for the first malformed operation */
-export function requireOperations(
-  history: readonly HistoryOperation[],
-  act: 'check' | 'export' = 'check',
-): void {
+export function requireOperations(history: readonly HistoryOperation[]): void {
   for (const [index, operation] of history.entries()) {
     const problem = problemOf(operation);
     if (problem === null) continue;
-    throw new HistoryError(`Cannot ${act} history: operation ${index + 1}: ${problem}`);
+    throw new HistoryError(`Cannot check history: operation ${index + 1}: ${problem}`);
   }
 }
 
