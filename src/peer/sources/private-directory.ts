@@ -31,8 +31,9 @@ const platformVariables = [
 const dockerDesktop = 0x6a656a63;
 
 const containerFix =
-  'Set the "discover" option to a DNS name or to kubernetes:SELECTOR:PORT. If all instances run ' +
-  'on one host, you can instead mount the same volume or host directory in each container.';
+  'If all instances run on one host, mount the same volume at this path in each container. ' +
+  'Otherwise, set the "discover" option to kubernetes:SELECTOR:PORT, or to a DNS name and port. ' +
+  'Do not use the DNS name of a Compose or Swarm service, which can cause split brain.';
 
 const explanations = {
   service:
@@ -64,8 +65,8 @@ export function findPrivateDirectory(directory: string): Unshared | undefined {
   // named after the host says that it is private on purpose.
   if (basename(directory) === hostname()) return { fault, isTolerated: true };
   const ownFix =
-    `If only this ${scope} needs these locks, name the directory after the host, as in ` +
-    "discover: '~/.billing-locks/' + os.hostname().";
+    `If only this ${scope} needs these locks, name the directory after the host: ` +
+    "import os from 'node:os', and set discover: '~/.locks/' + os.hostname().";
   // The workers of a service share its /tmp. Unlike a different container, a different unit sees
   // their listeners, and so does not bootstrap.
   return { fault: `${fault} ${ownFix}`, isTolerated: scope === 'service' && isOneOfWorkers() };

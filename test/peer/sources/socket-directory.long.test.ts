@@ -222,6 +222,7 @@ describe('createPeer rejects', () => {
       /is owned by user 65534, but this process runs as user 0\. The directory .* Run all/,
     );
     await expectRefusal(folder, /under sudo.*chown -R/);
+    await expectRefusal(folder, /Docker volume.*in the image.*emptyDir.*kubernetes:SELECTOR:PORT/);
     writeFileSync(join(folder, 'of another program'), '');
     await expectRefusal(folder, /user 0\. Use a dedicated directory[^.]*\.$/);
   });

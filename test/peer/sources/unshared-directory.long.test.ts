@@ -63,6 +63,13 @@ describe.runIf(process.platform === 'linux').each([
     await expectRejection(join(root, 'locks'), text);
   });
 
+  test.each([
+    ['recommends a volume before DNS', /same volume.*DNS name/],
+    ['says that a DNS name needs a port', /DNS name and port/],
+    ['warns against the DNS names that cause split brain', /not use .* Compose or Swarm service/],
+    ['says where `os` comes from', /import os from 'node:os'.*os\.hostname/],
+  ])('the error %s', (_, text) => expectRejection(join(root, 'locks'), text));
+
   test('is rejected in a worker, which cannot tell whether there are replicas', async () => {
     runUnderPm2(2);
     await expectRejection(join(root, 'locks'), /is private to this/);
