@@ -59,7 +59,7 @@ function git(...args: string[]): string {
 function replaceSource(folder: string, commit: string): void {
   const root = projectRoot();
   rmSync(join(folder, 'src'), { recursive: true });
-  for (const path of ['src', 'dist/src'])
+  for (const path of ['src', 'dist/src', 'dist/_virtual', 'dist/package.json.js'])
     cpSync(join(root, path), join(folder, path), { recursive: true });
   const moves = git(
     'diff',
