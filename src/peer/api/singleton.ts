@@ -195,13 +195,14 @@ export type Fire = DateLike | number | string | { readonly date: DateLike } | Un
  * a new mesh to form: `discoveryDelay` plus three lease periods, or about a minute with DNS. That
  * longer wait ends after a tenth of `remember` for a string ID, and at the job's next call for a
  * call without a scheduled time. If the lost voters may have run the occurrence, the new mesh skips
- * it with a `job-skipped` warning.
+ * it with a `job-skipped` warning. A call with a string ID then also rejects.
  *
  * @param fire the time at which the work was due. Omit it if your scheduler does not provide one
  * @returns the result of the work, or `undefined` if this instance does not run the occurrence
  * @throws any error thrown by the work
  * @throws {LockLostError} immediately if the lock is lost while the work is running
- * @throws {NoQuorumError} if there is still no quorum after that wait
+ * @throws {NoQuorumError} if there is still no quorum after that wait, or if the call has a string
+ * ID and the mesh cannot tell whether lost or incompatible instances have run it
  * @throws {OverloadedError} if the voters have no room for the job's history, or if the mesh cannot
  * tell whether this occurrence has run because a backfill used up the available space
  * @throws {PeerClosedError} if the peer is closed

@@ -4,12 +4,14 @@
  */
 
 import { deepStrictEqual, equal, match, ok } from 'node:assert';
+import { NoQuorumError } from '../../../src/peer/api/errors.ts';
 import type { PeerWarning } from '../../../src/peer/api/events.ts';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import type { ScheduleOptions } from '../../../src/peer/api/schedule.ts';
 import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { protocolVersions, steppingStone } from '../../../src/protocol/wire/version.ts';
 import { failureIn } from '../../search/mutation/search.ts';
+import { errorOf } from '../../support/waiting.ts';
 import { isSettled, openPeer, type Place, voterOptions, World } from '../../support/world.ts';
 import { foundingMs, lease, Service } from '../discovery/mesh-world.ts';
 
@@ -153,7 +155,8 @@ const jobs: Cases = {
     await world.run(old.close(), 100);
     service.listed.delete('a');
     await world.advance(5_000);
-    await world.run(job.callOn(next, 'first'), 10_000);
+    const error = await world.run(errorOf(job.callOn(next, 'first')), 10_000);
+    ok(error instanceof NoQuorumError);
     await world.run(job.callOn(next, 'second'));
     deepStrictEqual(job.runs, ['first', 'second']);
     match(job.skips[0]?.message ?? '', /"first".*refused this one/);

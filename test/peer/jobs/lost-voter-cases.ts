@@ -3,10 +3,12 @@
  * Vitest, so that the mutation runner can run them too.
  */
 
-import { deepStrictEqual, ok } from 'node:assert';
+import { deepStrictEqual, match, ok } from 'node:assert';
+import { NoQuorumError } from '../../../src/peer/api/errors.ts';
 import type { ScheduleOptions } from '../../../src/peer/api/schedule.ts';
 import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { failureIn } from '../../search/mutation/search.ts';
+import { errorOf } from '../../support/waiting.ts';
 import { foundingMs, lease, Service, votersOf } from '../discovery/mesh-world.ts';
 import { type DailyService, withService } from './daily-service.ts';
 
@@ -229,6 +231,18 @@ const notRepeated: Cases = {
     const call = it.call(b);
     await it.expect('a', 'b');
     await call;
+  }),
+
+  'a call with a string ID rejects if a lost voter may have run it': outage(async (it) => {
+    const [, b] = await it.service.form('a', 'b');
+    it.network.silence('a', 'b');
+    it.remove('a');
+    await it.service.world.advance(2 * lease);
+    const job = b.singleton('migrate', () => 'ran', { per: 'fire', remember: 60 * minute });
+    const error = await it.service.world.run(errorOf(job('v2')), recoveryMs);
+    ok(error instanceof NoQuorumError);
+    match(error.message, /lost its voters.*Check whether the work was done/);
+    deepStrictEqual(await it.service.world.run(job('v2')), 'ran');
   }),
 
   'a late singleton call is reported but a backfill runs': outage(async (it) => {
