@@ -37,6 +37,12 @@ export interface LinksView {
   readonly hung: ReadonlyMap<PeerId, number>;
 }
 
+interface Queried {
+  readonly address: string;
+  /** Whether the address counts only if a peer responds there (rule 13.3). */
+  readonly isExtra: boolean;
+}
+
 type Voter = LinkedVoter | UnlinkedVoter;
 
 interface LinkedVoter {
@@ -124,12 +130,12 @@ export class LostVoters {
   }
 
   /** Records the result of a query that this peer sent without a quorum. */
-  onResult(address: string, result: Result, wall: number): void {
+  onResult({ address, isExtra }: Queried, result: Result, wall: number): void {
     if (result.kind === 'answers') {
       this.#responses.set(address, result.report);
       this.hear(result.report, wall);
     }
-    if (this.#mesh === null) return this.#onStranger(address, result, wall);
+    if (this.#mesh === null && !isExtra) this.#onStranger(address, result, wall);
     for (const [id, voter] of this.#voters) {
       if (voter.state === 'linked' || voter.state === 'inactive') continue;
       if (this.#addressOf(id) !== address) continue;

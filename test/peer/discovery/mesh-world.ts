@@ -24,6 +24,8 @@ export class Service {
   readonly world: World = new World();
   /** The machines that discovery lists. */
   readonly listed: Set<string> = new Set();
+  /** The addresses that discovery returns as extra (rule 13.3). */
+  readonly extra: string[] = [];
   /** Overrides the addresses that a machine finds on its network interfaces. */
   readonly interfaces: Map<string, readonly string[]> = new Map();
   /** Overrides the machines that discovery lists to one machine. */
@@ -46,6 +48,7 @@ export class Service {
     const discovery = {
       list: async () => ({
         list: [...(this.lists.get(machine) ?? this.listed)].map((name) => `${name}:7400`),
+        extra: this.extra,
       }),
       addressesOf: () => this.interfaces.get(machine) ?? [`${machine}:7400`],
     };

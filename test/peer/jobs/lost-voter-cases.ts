@@ -410,6 +410,14 @@ const notLost: Cases = {
     await it.expect('a');
   }),
 
+  'a run starts after a cold start beside an unresponsive extra address': outage(async (it) => {
+    await it.at(-1_000);
+    it.service.extra.push('ipv6:7400');
+    it.network.silence('a', 'ipv6');
+    it.scheduleOn(await it.service.start('a'));
+    await it.expect('a');
+  }),
+
   'a run starts if the voter hangs and is killed': pausedVoter(async ({ sim }, id) => {
     sim.node(id).crash();
   }),
