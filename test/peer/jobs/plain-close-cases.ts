@@ -59,6 +59,23 @@ export const plainCloseCases: Readonly<Record<string, () => Promise<void>>> = {
     deepStrictEqual(await result, 7);
   },
 
+  async 'a closing run gets the permit that it is trying to acquire'() {
+    const { world, a } = await meshOfThree();
+    const work = async () => {
+      world.network.silence('a', 'b', 'c');
+      return (await a.semaphore('pool', 2).tryAcquire())?.held;
+    };
+    const result = a
+      .singleton('job', work, { per: 'fire' })(due)
+      .catch((error: unknown) => error);
+    await world.advance(100);
+    const closed = a.close();
+    await world.advance(100);
+    world.network.mend('a', 'b', 'c');
+    await world.run(closed, 10_000);
+    deepStrictEqual(await result, true);
+  },
+
   async 'the locks that a closing run may rely on stay valid'() {
     const { world, a } = await meshOfThree();
     const acquired = await world.run(a.acquire('x'));
