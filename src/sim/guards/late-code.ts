@@ -45,7 +45,10 @@ const hook = createHook({
     undo ??= reapply(removed);
   },
   after(id) {
-    if (id === runningId) runningId = undefined;
+    if (id !== runningId) return;
+    runningId = undefined;
+    // A bound function returns to its caller, without a `before` hook that would remove the guards.
+    if (simulationOf.has(executionAsyncResource())) leave();
   },
 });
 

@@ -275,6 +275,18 @@ test('a node:test hook that a node registers cannot exit the test process', asyn
   expect(output).toEqual(expect.arrayContaining(['The simulated process has exited', 'next']));
 });
 
+test("a function that a node has bound to its context leaves its caller's fakes", async () => {
+  const output = await outputOf(`
+    const { AsyncResource } = await import('node:async_hooks');
+    let bound;
+    await simulate(() => (bound = AsyncResource.bind(() => {})));
+    const fake = () => {};
+    globalThis.setTimeout = fake;
+    bound();
+    log(setTimeout === fake);`);
+  expect(output).toEqual(['passed', 'true']);
+});
+
 test('a function that a node has bound to its context gets no real timer', async () => {
   const output = await outputOf(`
     const { AsyncResource } = await import('node:async_hooks');
