@@ -83,7 +83,9 @@ export class VirtualServer {
     this.#patches = closingMethods.flatMap((name) => {
       const method = Reflect.get(server, name);
       if (!isCallable(method)) return [];
-      return patchOwn(server, name, () => this.#destroyInOrder(() => method.call(server)));
+      return patchOwn(server, name, (...args: unknown[]) => {
+        return this.#destroyInOrder(() => Reflect.apply(method, server, args));
+      });
     });
     const get = (): boolean => this.#listener !== null;
     Object.defineProperty(server, 'listening', { get, configurable: true });
@@ -126,16 +128,16 @@ export class VirtualServer {
   }
 
   /** Lets `choose` select the connections by destroying them, and then destroys them in order. */
-  #destroyInOrder(choose: () => void): void {
+  #destroyInOrder(choose: () => unknown): unknown {
     const sockets = [...this.#sockets];
     const chosen = new Set<Socket>();
     const patches = sockets.map((socket) => patchOwn(socket, 'destroy', () => chosen.add(socket)));
     try {
-      choose();
+      return choose();
     } finally {
       unpatch(patches);
+      for (const socket of sockets) if (chosen.has(socket)) socket.destroy();
     }
-    for (const socket of sockets) if (chosen.has(socket)) socket.destroy();
   }
 
   #emitCloseIfDrained(): void {

@@ -33,3 +33,16 @@ test.each(['close', 'closeIdleConnections', 'closeAllConnections'])(
     expect(closed).toEqual(opened);
   },
 );
+
+test("a server's own closeAllConnections() keeps its arguments and its result", async () => {
+  let result: unknown;
+  await runSim({ nodes: 1, seeds: 1 }, (sim) =>
+    sim.node('a').run(async () => {
+      const server = Object.assign(createServer(), { closeAllConnections: (reason) => reason });
+      await once(server.listen(3000), 'listening');
+      result = server.closeAllConnections('deploy');
+      server.close();
+    }),
+  );
+  expect(result).toBe('deploy');
+});
