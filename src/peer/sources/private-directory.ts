@@ -66,7 +66,8 @@ export function findPrivateDirectory(directory: string): Unshared | undefined {
   if (basename(directory) === hostname()) return { fault, isTolerated: true };
   const ownFix =
     `If only this ${scope} needs these locks, name the directory after the host: ` +
-    "import os from 'node:os', and set discover: '~/.locks/' + os.hostname().";
+    "import os from 'node:os', and set discover: '~/.locks/' + os.hostname(). " +
+    'In a shell, pass --discover ~/.locks/$(hostname) to the CLI.';
   // The workers of a service share its /tmp. Unlike a different container, a different unit sees
   // their listeners, and so does not bootstrap.
   return { fault: `${fault} ${ownFix}`, isTolerated: scope === 'service' && isOneOfWorkers() };

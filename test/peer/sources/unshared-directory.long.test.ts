@@ -59,7 +59,7 @@ describe.runIf(process.platform === 'linux').each([
   beforeEach(() => mountAs(mountinfo()));
 
   test('is rejected, with the danger and the fixes', async () => {
-    const text = new RegExp(`private to this ${scope}.*same lock.*DNS name.*os.hostname`);
+    const text = new RegExp(`private to this ${scope}.*same lock.*DNS name.*os.hostname.*CLI`);
     await expectRejection(join(root, 'locks'), text);
   });
 
