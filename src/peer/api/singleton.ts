@@ -121,11 +121,11 @@ export interface StandingSingletonOptions {
    */
   readonly per: 'always';
   /** Only supported with `per: 'fire'`. */
-  readonly maxHold?: undefined | undefined;
+  readonly maxHold?: undefined;
   /** Only supported with `per: 'fire'`. */
-  readonly remember?: undefined | undefined;
+  readonly remember?: undefined;
   /** Only supported with `per: 'fire'`. */
-  readonly overlap?: undefined | undefined;
+  readonly overlap?: undefined;
 }
 
 /** A `Date`, or any other object with a `getTime()` method. */

@@ -28,7 +28,7 @@ export interface Situation {
   readonly now: number;
   /** The latest due time. Only it can run, so that no burst follows an outage (rule 15.13). */
   readonly due: number;
-  /** When this instance called `schedule`. */
+  /** When the schedule began, or the later end of a period with unknown runs (rule 15.8). */
   readonly calledAt: number;
   readonly policy: RunPolicy;
   /** Whether `last` failed on this instance, and a different instance is connected. */
