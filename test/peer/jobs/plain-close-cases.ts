@@ -9,7 +9,7 @@ import type { Lock } from '../../../src/peer/api/lock.ts';
 import type { Peer } from '../../../src/peer/api/peer.ts';
 import { failureIn } from '../../search/mutation/search.ts';
 import { errorOf, gate, untilAborted } from '../../support/waiting.ts';
-import { isSettled, meshOfThree, type World } from '../../support/world.ts';
+import { isSettled, meshOfThree, onePeer, type World } from '../../support/world.ts';
 import { due } from './job-world.ts';
 import { fail, hour, scheduleOn } from './schedule-on.ts';
 
@@ -74,6 +74,19 @@ export const plainCloseCases: Readonly<Record<string, () => Promise<void>>> = {
     world.network.mend('a', 'b', 'c');
     await world.run(closed, 10_000);
     deepStrictEqual(await result, true);
+  },
+
+  async 'a closing run keeps a permit whose call waits for its turn'() {
+    const { world, peer } = await onePeer({}, { isPaced: true });
+    const { open, opened } = gate();
+    const closed = opened.then(() => peer.close());
+    const work = async () => {
+      world.stall(60);
+      open();
+      return (await peer.semaphore('pool', 2).acquire()).held;
+    };
+    const result = peer.singleton('job', work, { per: 'fire' })(due);
+    deepStrictEqual(await world.run(Promise.all([result, closed]), 1_000), [true, undefined]);
   },
 
   async 'the locks that a closing run may rely on stay valid'() {

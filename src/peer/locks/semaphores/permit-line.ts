@@ -173,6 +173,8 @@ export class PermitLine implements CallHandler {
     if (taker !== undefined) {
       this.calls.delete(taker);
       if (this.calls.size === 0) this.#onEmptied(hasWaited);
+      // The line claims its slots for no particular caller.
+      lock.grant.isForFinalRun = taker.request.isForFinalRun === true;
       taker.resolve(lock);
     } else if (this.#asked.size === 0) this.#endKeeping();
     // Defer new claims so that the callers can start their work first. If no claim is pending,
