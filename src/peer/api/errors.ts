@@ -169,7 +169,8 @@ export interface NoQuorumDetails {
  *
  * - `tryAcquire` rejects after `prepareTimeout`.
  * - A call that triggers a singleton job rejects after about one lease period. With `discover`, it
- *   usually waits long enough for a new mesh to form.
+ *   usually waits long enough for a new mesh to form. A call with a string ID also rejects if lost
+ *   or incompatible instances may have run it. `voters` is then empty, and a retry may be a repeat.
  * - A call with the `steal` option may reject if the peer cannot reach a quorum, or if network
  *   round trips take longer than 40% of the lease period.
  */
