@@ -48,6 +48,8 @@ export function lostVoterJobCases(plan: Plan): Case[] {
 /** Returns two lease periods before a due time, so that a link can time out by then. */
 async function startPair(fleet: Fleet): Promise<Pair> {
   const { logbook } = fleet;
+  // A run that is due during the cold start would rightly be reported as late.
+  await sleep(jobIntervalMs - (Date.now() % jobIntervalMs));
   await fleet.coldStart(2);
   const due = Math.ceil((Date.now() + 2 * fleet.times.lease) / jobIntervalMs) * jobIntervalMs;
   await sleep(due - 2 * fleet.times.lease - Date.now());
