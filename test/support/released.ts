@@ -25,9 +25,9 @@ export interface BuiltRelease extends Release {
 
 /** Its programs must keep working, and its meshes must upgrade one instance at a time. */
 export const lastRelease: Release & { readonly version: string } = {
-  commit: 'eb30bfa1',
+  commit: '76cbc89c',
   cli: 'src/tools/cli/main.ts',
-  version: '0.7.2',
+  version: '0.8.0',
 };
 
 /** The newest release whose wire version the current code refuses. */
