@@ -3,7 +3,7 @@
  * test/system/recipes/fencing.ts runs all of them on the real servers.
  */
 
-import Database from 'libsql';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, test } from 'vitest';
 import { textOf } from '../support/sources.ts';
 import { snippetsOf } from './snippets.ts';
@@ -18,8 +18,8 @@ function statementsOf(block: string): readonly string[] {
   return code.split(';').filter((statement) => statement.trim() !== '');
 }
 
-function createInvoices(): Database.Database {
-  const database = new Database(':memory:');
+function createInvoices(): DatabaseSync {
+  const database = new DatabaseSync(':memory:');
   database.exec('CREATE TABLE invoices (id INTEGER PRIMARY KEY, state TEXT)');
   database.exec("INSERT INTO invoices VALUES (1, 'open')");
   database.exec(column);

@@ -1,7 +1,7 @@
 /** Records what the processes in a run have done, and decides whether the run passes. */
 
 import assert from 'node:assert/strict';
-import Database from 'libsql';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { checkHistory } from '../../../src/sim/history/check-history.ts';
 import type { HistoryOperation } from '../../../src/sim/history/operation.ts';
 import { kinds } from './kinds.ts';
@@ -25,11 +25,11 @@ export class RunRecord implements Timeline {
   readonly incidents: string[] = [];
   readonly #calls = new Map<string, Tally>();
   readonly #writes = { accepted: 0, refused: 0 };
-  readonly #fencedWrite: Database.Statement<[string, number]>;
+  readonly #fencedWrite: StatementSync;
 
   constructor() {
     // The parent has the table, because a stopped process could keep SQLite's own lock on a file.
-    const database = new Database(':memory:');
+    const database = new DatabaseSync(':memory:');
     database.exec('CREATE TABLE fenced (name TEXT PRIMARY KEY, token INTEGER NOT NULL)');
     this.#fencedWrite = database.prepare(`
       INSERT INTO fenced VALUES (?, ?)

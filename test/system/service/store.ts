@@ -3,7 +3,7 @@
  * lock that protects it, and the SQL statement rejects a token older than the stored one.
  */
 
-import Database from 'libsql';
+import { DatabaseSync } from 'node:sqlite';
 
 export interface Payment {
   /** Payment ID, which the client chooses and reuses when it retries the payment. */
@@ -35,8 +35,8 @@ const schema = `
 
 /** Creates the database. Call this once, before the first instance starts. */
 export function createDatabase(path: string, invoices: readonly string[]): void {
-  const database = new Database(path);
-  database.pragma('journal_mode = WAL');
+  const database = new DatabaseSync(path);
+  database.exec('PRAGMA journal_mode = WAL');
   database.exec(schema);
   const insert = database.prepare('INSERT INTO invoices VALUES (?, 0, 0)');
   for (const invoice of invoices) insert.run(invoice);
@@ -44,12 +44,12 @@ export function createDatabase(path: string, invoices: readonly string[]): void 
 }
 
 export class Store {
-  readonly #database: Database.Database;
+  readonly #database: DatabaseSync;
   readonly #instance: string;
 
   constructor(path: string, instance: string) {
-    this.#database = new Database(path, { timeout: 5_000 });
-    this.#database.pragma('synchronous = NORMAL');
+    this.#database = new DatabaseSync(path, { timeout: 5_000 });
+    this.#database.exec('PRAGMA synchronous = NORMAL');
     this.#instance = instance;
   }
 
@@ -64,7 +64,7 @@ export class Store {
   }
 
   pay({ id, cents }: Payment, { invoice, total, request, token }: PaymentDetails): void {
-    const write = this.#database.transaction(() => {
+    this.#inTransaction(() => {
       this.#writeFenced('UPDATE invoices SET paid = ?, fence = ? WHERE id = ? AND fence <= ?', [
         total,
         token,
@@ -78,7 +78,6 @@ export class Store {
         )
         .run(id, cents, invoice, request, token, this.#instance);
     });
-    write.immediate();
   }
 
   revenue(): number {
@@ -105,6 +104,17 @@ export class Store {
 
   close(): void {
     this.#database.close();
+  }
+
+  /** Takes the write lock first, because a transaction that has read cannot wait for it. */
+  #inTransaction(write: () => void): void {
+    this.#database.exec('BEGIN IMMEDIATE');
+    try {
+      write();
+      this.#database.exec('COMMIT');
+    } finally {
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
+    }
   }
 
   #writeFenced(sql: string, values: readonly (number | string)[]): void {

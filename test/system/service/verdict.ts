@@ -1,6 +1,6 @@
 /** Checks the database for inconsistencies after a run. */
 
-import Database from 'libsql';
+import { DatabaseSync } from 'node:sqlite';
 
 /** What the clients and main.ts observed during a run. */
 export interface Run {
@@ -35,7 +35,7 @@ export interface LeaderRow {
 }
 
 export function readBook(path: string): Book {
-  const database = new Database(path);
+  const database = new DatabaseSync(path);
   const rowsOf = <Row>(table: string): Row[] =>
     database.prepare(`SELECT * FROM ${table} ORDER BY rowid`).all() as Row[];
   const book: Book = {

@@ -26,9 +26,8 @@ const packages = [
 
 export function withLibraries(): Promise<void> {
   return Recipes.use(packages, async (recipes) => {
-    for (const path of ['node_modules/fastify', 'node_modules/libsql']) {
-      symlinkSync(join(projectRoot(), path), join(recipes.folder, path));
-    }
+    const fastify = 'node_modules/fastify';
+    symlinkSync(join(projectRoot(), fastify), join(recipes.folder, fastify));
     const files = [serviceFiles, migrationFiles(), tokenFiles(), uploadFiles(), verrouFiles()];
     for (const [file, text] of [...files, adviceFiles()].flatMap(Object.entries)) {
       recipes.write(file, text);

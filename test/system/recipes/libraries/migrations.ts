@@ -11,7 +11,7 @@ const app = `
 import { once } from 'node:events';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import Database from 'libsql';
+import { DatabaseSync } from 'node:sqlite';
 import type { Peer } from 'lockmesh';
 import { Umzug } from 'umzug';
 import { voters, waiters } from './peer.js';
@@ -33,9 +33,9 @@ async function expectStatus(path: string, expected: number) {
   if (status !== expected) note(path + '=' + status);
 }
 
-const db = new Database(fault + '.db');
+const db = new DatabaseSync(fault + '.db');
 db.exec('PRAGMA busy_timeout = 10000; CREATE TABLE IF NOT EXISTS log (name TEXT PRIMARY KEY)');
-const run = (sql: string, name: string) => void db.prepare(sql).run([name]);
+const run = (sql: string, name: string) => void db.prepare(sql).run(name);
 
 async function meetFault() {
   if (readFileSync(fault + '.log', 'utf8').split('second').length > 2) return;
