@@ -1,5 +1,5 @@
 /**
- * `script.js WAY FOLDER`: takes one lock, adds 1 to a counter in a file, and ends.
+ * `script.ts WAY FOLDER`: takes one lock, adds 1 to a counter in a file, and ends.
  * Each way loads only its own library.
  */
 

@@ -1,6 +1,7 @@
 /** The command-line flags and main loop for a test program with named cases. */
 
 import { type ParseArgsConfig, parseArgs } from 'node:util';
+import { cacheChildProcesses } from './compile-cache.ts';
 
 interface Case {
   (): Promise<void> | void;
@@ -63,6 +64,7 @@ export function asRoot(run: Case): Case {
 
 /** Runs the selected cases, and ends the process. */
 export async function runCases(cases: Cases, selection: Selection): Promise<never> {
+  cacheChildProcesses();
   const all = Object.entries(cases).map(([name, run]) => {
     return { name: run.needsRoot ? `${name} (needs root)` : name, run };
   });

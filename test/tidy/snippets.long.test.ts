@@ -47,7 +47,7 @@ test('shell blocks name scripts and files that exist', () => {
   const { scripts } = JSON.parse(textOf('package.json'));
   const missing = inLanguage('sh').flatMap(({ code, path }) => {
     const named = [...code.matchAll(/\bnpm run (?:-s )?([\w:-]+)/g)].map(([, name = '']) => name);
-    const files = [...code.matchAll(/\bnode dist\/([\w/-]+)\.js/g)].map(([, file]) => `${file}.ts`);
+    const files = [...code.matchAll(/\bnode ([\w/-]+\.ts)\b/g)].map(([, file]) => file);
     return [
       ...named.filter((name) => !(name in scripts)),
       ...files.filter((file) => !exists(file)),

@@ -1,5 +1,5 @@
 // Start a throwaway PostgreSQL server and set TEST_DATABASE_URL, as in docs/testing.md. The test
-// erases that database. In a clone, run `npm run build`, and then:
+// erases that database. In a clone, run `npm ci`, and then:
 //
 //     npx vitest run --root examples/billing --config ../simulate-vitest/vitest.config.ts
 

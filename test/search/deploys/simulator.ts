@@ -21,18 +21,18 @@ export interface Simulator {
   firewall: { readonly action: 'drop' | 'refuse'; matches(link: Link): boolean } | null;
 }
 
-/** Returns a directory that contains the compiled release. */
-export async function compileRelease(release: Release): Promise<string> {
+/** Returns a directory with the release's sources, including those that its build generates. */
+export async function prepareRelease(release: Release): Promise<string> {
   const directory = await unpack(release);
   symlinkSync(join(projectRoot(), 'node_modules'), join(directory, 'node_modules'));
-  await run(process.execPath, ['scripts/compile.js'], directory);
+  await run(process.execPath, ['scripts/bundle.js'], directory);
   return directory;
 }
 
 export async function loadSimulator(directory: string): Promise<Simulator> {
-  const load = (path: string) => import(pathToFileURL(join(directory, 'dist/src/sim', path)).href);
-  const { runSim } = await load('index.js');
-  const runStates: typeof runStateOfSim = (await load('scenario/sim.js')).runStateOfSim;
+  const load = (path: string) => import(pathToFileURL(join(directory, 'src/sim', path)).href);
+  const { runSim } = await load('index.ts');
+  const runStates: typeof runStateOfSim = (await load('scenario/sim.ts')).runStateOfSim;
   const boot = (sim: Sim, { id }: SimNode): void => {
     const world = runStates.get(sim)?.world;
     const host = world?.hosts.get(id);
@@ -40,14 +40,14 @@ export async function loadSimulator(directory: string): Promise<Simulator> {
     host?.instance?.pod?.start(host.machine.wallMs());
   };
   const simulator: Simulator = { runSim, boot, listsOnlyOthers: false, firewall: null };
-  const prototype: Discovery = (await load('world/discovery.js')).Discovery.prototype;
+  const prototype: Discovery = (await load('world/discovery.ts')).Discovery.prototype;
   const { enroll } = prototype;
   prototype.enroll = function (...args) {
     const instance = enroll.apply(this, args);
     if (simulator.listsOnlyOthers) omitFromOwnList(instance);
     return instance;
   };
-  addFirewall((await load('world/link.js')).Link.prototype, simulator);
+  addFirewall((await load('world/link.ts')).Link.prototype, simulator);
   return simulator;
 }
 

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { cacheChildProcesses } from '../../support/compile-cache.ts';
 import { lastRelease, type Release } from '../../support/released.ts';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
 import { busyService } from './busy/service.ts';
@@ -63,6 +64,7 @@ const options = {
   verbose: { type: 'boolean' },
 } as const;
 
+cacheChildProcesses();
 try {
   const { runs, seed, suite } = readFlags();
   console.log(`Suite ${suite}, seed ${seed}`);

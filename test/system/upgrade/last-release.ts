@@ -28,22 +28,17 @@ import {
 const programTests = [
   'test/system/examples/examples.long.test.ts',
   'test/system/examples/postgres-discovery.long.test.ts',
-  'test/tidy/client-worker.long.test.ts',
-  'test/tidy/customer-jobs.long.test.ts',
-  'test/tidy/deploy.long.test.ts',
+  'test/system/recipes/client-worker.long.test.ts',
+  'test/system/recipes/customer-jobs.long.test.ts',
+  'test/system/recipes/deploy.long.test.ts',
+  'test/system/recipes/streams.long.test.ts',
+  'test/tidy/api-examples.long.test.ts',
   'test/tidy/snippets.long.test.ts',
-  'test/tidy/streams.long.test.ts',
   'test/tools/metrics/opentelemetry.test.ts',
 ];
 
 /** The edits that the changelog's upgrade steps require in those tests. */
-const upgradeSteps = [
-  {
-    file: 'test/tools/metrics/opentelemetry.test.ts',
-    before: 'advance(41_000);\n  await world.run(peer.close());',
-    after: 'advance(41_000);\n  await world.run(peer.close({ drain: 0 }));',
-  },
-];
+const upgradeSteps: readonly { file: string; before: string; after: string }[] = [];
 
 const reviewed = ['test/peer/elections', 'test/peer/jobs', 'test/peer/locks'];
 
@@ -59,8 +54,7 @@ function git(...args: string[]): string {
 function replaceSource(folder: string, commit: string): void {
   const root = projectRoot();
   rmSync(join(folder, 'src'), { recursive: true });
-  for (const path of ['src', 'dist/src', 'dist/_virtual', 'dist/package.json.js'])
-    cpSync(join(root, path), join(folder, path), { recursive: true });
+  cpSync(join(root, 'src'), join(folder, 'src'), { recursive: true });
   const moves = git(
     'diff',
     '--name-status',
@@ -71,9 +65,19 @@ function replaceSource(folder: string, commit: string): void {
     'src',
   );
   for (const [, from = '', to = ''] of moves.matchAll(/\t(\S+\.ts)\t(\S+)/g)) {
-    if (existsSync(join(folder, from))) continue;
-    write(folder, from, `export * from './${posix.relative(posix.dirname(from), to)}';`);
-    compile(folder, [from]);
+    if (!existsSync(join(folder, from))) reexport(folder, from, to);
+  }
+}
+
+function reexport(folder: string, from: string, to: string): void {
+  write(folder, from, `export * from './${posix.relative(posix.dirname(from), to)}';`);
+}
+
+/** The tests of 0.8.0 start their programs and examples from `dist`. */
+function fillDist(folder: string): void {
+  compile(folder, [...sourcesIn(folder, 'test'), ...sourcesIn(folder, 'examples')]);
+  for (const path of sourcesIn(folder, 'src')) {
+    reexport(folder, `dist/${path.replace(/\.ts$/, '.js')}`, path);
   }
 }
 
@@ -87,7 +91,7 @@ async function prepare(): Promise<string> {
     assert(text.includes(before), `${file} no longer needs its upgrade step`);
     write(folder, file, text.replace(before, after));
   }
-  compile(folder, [...sourcesIn(folder, 'test'), ...sourcesIn(folder, 'examples')]);
+  fillDist(folder);
   return folder;
 }
 

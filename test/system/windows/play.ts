@@ -1,4 +1,4 @@
-/** `play.js STORY [BUILD]`. When this process exits, Windows also terminates its children. */
+/** `play.ts STORY [BUILD]`. When this process exits, Windows also terminates its children. */
 
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
