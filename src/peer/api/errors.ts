@@ -380,6 +380,7 @@ export class InternalError extends LockmeshError {
  *   resolves to a loopback address, or one that `/etc/hosts` maps only to this machine.
  * - If you use fixed voters, this error can also mean that another process is using the same port
  *   or `id`.
+ * - If `field` is `runtime`, the process runs on a Bun version older than 1.5. Upgrade Bun.
  */
 export class ConfigError extends LockmeshError {
   override readonly name = 'ConfigError';

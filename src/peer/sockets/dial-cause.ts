@@ -3,7 +3,6 @@
 import { messageOf } from '../api/thrown-values.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { readCause } from '../runtime/foreign-text.ts';
-import { isOldBun } from '../runtime/other-runtimes.ts';
 
 type SocketError = NodeJS.ErrnoException & {
   readonly address?: string;
@@ -32,7 +31,7 @@ export function causeOfDial(error: SocketError): Cause {
  * server's refusal counts.
  */
 function isRefusal({ code, syscall }: SocketError): boolean {
-  return !isOldBun && syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
+  return syscall === 'connect' && (code === 'ECONNREFUSED' || code === 'ENOENT');
 }
 
 /**

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ServerOptions, WebSocket } from 'ws';
 import * as imported from 'ws';
-import { isOldBun } from '../runtime/other-runtimes.ts';
 import type { OnUpgrade } from './own-port.ts';
 
 export type { WebSocket };
@@ -124,9 +123,7 @@ export function createUpgrader(
       decide(!isPage, 403, isPage ? 'Web pages are refused (Origin)' : undefined);
     },
   };
-  // In old Bun versions, only Bun's built-in ws module can write to an accepted socket.
-  const { WebSocketServer } = isOldBun ? imported : ws;
-  const server = new WebSocketServer(options);
+  const server = new ws.WebSocketServer(options);
   return (request, socket, head) => {
     try {
       server.handleUpgrade(request, socket, head, (webSocket) => {
