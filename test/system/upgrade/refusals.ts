@@ -96,25 +96,46 @@ export function requireNoOldBootstrap({ entry: library }: BuiltRelease): Promise
   });
 }
 
-/** The two members never connect to each other, and the old one keeps no job records. */
-export function requireSingleRuns(refused: BuiltRelease, last: BuiltRelease): Promise<void> {
-  return withMesh('abc', async (mesh) => {
-    await Promise.all([...'abc'].map((id) => mesh.start(id, { library: last.entry })));
-    await Promise.all([mesh.start('old', { library: refused.entry }), mesh.start('new')]);
-    for (const id of ['old', 'new']) await requireGrant(mesh, id, id);
-    const fire = (id: string, due: number) => mesh.processOf(id).tell('fire', due);
-    const first = Date.now();
-    for (const [due, order] of [
-      [first, ['old', 'new']],
-      [first + 1, ['new', 'old']],
-    ] as const) {
-      const runners: string[] = [];
-      for (const id of order) if (await fire(id, due)) runners.push(id);
-      assert.deepEqual(runners, ['old'], `With the calls in the order ${order}`);
-    }
-    assert.match((await mesh.processOf('new').tell('warnings')).join('\n'), /^job-skipped/m);
-    await mesh.processOf('old').close();
-    await until('the current member runs the job', () => fire('new', Date.now()), grantMsMax);
+/**
+ * The two members never connect to each other, so voters of the last release admit only the one
+ * that came first. Once it has closed, the other member joins, and repeats none of its runs.
+ */
+export async function requireSingleRuns(refused: BuiltRelease, last: BuiltRelease): Promise<void> {
+  const setups = { old: { library: refused.entry }, new: {} };
+  for (const [first, second] of [
+    ['old', 'new'],
+    ['new', 'old'],
+  ] as const) {
+    await withMesh('abc', async (mesh) => {
+      const fire = (id: string, due: number) => mesh.processOf(id).tell('fire', due);
+      await Promise.all([...'abc'].map((id) => mesh.start(id, { library: last.entry })));
+      await mesh.start(first, setups[first]);
+      await requireGrant(mesh, first, 'own');
+      const due = Date.now();
+      assert(await fire(first, due), `${first} did not run the job`);
+
+      await mesh.start(second, setups[second]);
+      await requireNoGrant(mesh, second);
+      const warnings = (await mesh.processOf(second).tell('warnings')).join('\n');
+      assert.match(warnings, /two minor releases apart/);
+
+      await mesh.processOf(first).close();
+      await requireGrant(mesh, second);
+      assert(!(await fire(second, due)), `${second} repeated the run of ${first}`);
+      await until(`${second} runs the job`, () => fire(second, Date.now()), grantMsMax);
+    });
+  }
+}
+
+/** A voter of the last release relays the reports of old peers, and the CLI must accept them. */
+export function requireRelayedReports(refused: BuiltRelease, last: BuiltRelease): Promise<void> {
+  return withMesh('a', async (mesh) => {
+    await mesh.start('a', { library: last.entry });
+    await mesh.start('old', { library: refused.entry });
+    await requireGrant(mesh, 'old');
+    const { exitCode, stdout, stderr } = await mesh.run(currentCli, 'doctor', '--json');
+    assert.equal(exitCode, 0, `${stdout}${stderr}`);
+    assert.deepEqual(JSON.parse(stdout).unchecked, []);
   });
 }
 
