@@ -184,8 +184,8 @@ export class LostVoters {
   /** Starts watching a new mesh. @returns the period that this peer must apply in it */
   enter({ state, unknownRuns }: BootstrappedMesh): UnknownPeriod | null {
     if (state.origin === this.#mesh?.origin) return unknownRuns ?? null;
-    // The bootstrapping peer has counted this peer's losses, unless it missed this peer or is of
-    // the previous release. All peers should agree, or one would start what another has reported.
+    // The bootstrapping peer has counted this peer's losses, unless it missed this peer or
+    // published no period. All peers should agree, or one would start what another has reported.
     const tookPart = this.#hasHeardAnnouncement || state.configuration.voters.includes(this.#id);
     const isCounted = tookPart && unknownRuns !== undefined;
     const own = isCounted ? null : this.periodWithout([...this.#heard]);

@@ -6,7 +6,7 @@ import type { DiscoveryInput, OwnState } from '../../../src/protocol/discovery/o
 import { network } from '../../../src/protocol/discovery/platform.ts';
 import type { Report, Result } from '../../../src/protocol/discovery/report.ts';
 import { noStamp } from '../../../src/protocol/model/clock.ts';
-import { peerId, stamp } from '../../../src/protocol/model/ids.ts';
+import { peerId } from '../../../src/protocol/model/ids.ts';
 
 const wish = { allowSteal: false, leaseMs: 10_000, maxClockDrift: 0 };
 const voters = { voters: [peerId('x')], addresses: ['x'], quorum: 1, replicas: 1, members: true };
@@ -81,14 +81,6 @@ test('a late response does not hide that a peer of the old mesh has exited', () 
 test('the wait restarts if a different process responds at the address of an old peer', () => {
   const restarted = { id: peerId('c'), mesh: null, lastQuorum: null };
   expect(secondOfAnnouncement(Infinity, (now) => (now < 10_000 ? {} : restarted))).toBe(41);
-});
-
-test('the wait restarts if a peer of an earlier version reports a new epoch', () => {
-  const older = (now: number) => {
-    const mesh = { foundedAt: 0, state: { ...state, epoch: now < 10_000 ? 1 : 2 } };
-    return { mesh, clock: stamp(7), lastQuorum: undefined };
-  };
-  expect(secondOfAnnouncement(Infinity, older)).toBe(41);
 });
 
 test('the wait restarts if an address leaves the list before it is queried', () => {
