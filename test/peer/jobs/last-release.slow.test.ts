@@ -35,7 +35,7 @@ async function meshOf(...opens: [typeof openPeer, typeof openPeer, typeof openPe
   return { world, job: new JobWorld(world), peers: peers as Peer[] };
 }
 
-test.each([1, 2])('nothing runs twice in an upgrade and a rollback, seed %i', async (seed) => {
+test.each([1, 2])('each time runs once in an upgrade and a rollback, seed %i', async (seed) => {
   const first = seed === 1 ? openOld : openPeer;
   const second = seed === 1 ? openPeer : openOld;
   const { world, job, peers } = await meshOf(first, first, first);
@@ -47,9 +47,8 @@ test.each([1, 2])('nothing runs twice in an upgrade and a rollback, seed %i', as
         const [live, past] = [job.wall, due - random.between(1, 5_000) * dayMs];
         expect(await job.fire(random.shuffled(peers), live)).toBe(1);
         ran.add(live);
-        const runs = await job.fire(random.shuffled(peers), past);
-        expect(runs).toBeLessThanOrEqual(ran.has(past) ? 0 : 1);
-        if (runs > 0) ran.add(past);
+        expect(await job.fire(random.shuffled(peers), past)).toBe(ran.has(past) ? 0 : 1);
+        ran.add(past);
         expect(await job.fire(peers, random.pick([...ran]))).toBe(0);
       }
       await world.run(peers[at]?.close());
@@ -100,6 +99,24 @@ test('a string occurrence runs once, whether an old peer or a new peer calls fir
   for (const text of ['x', 'x@y']) {
     expect(await job.fire(peers, `${text} 1`)).toBe(1);
     expect(await job.fire(peers.toReversed(), `${text} 2`)).toBe(1);
+  }
+});
+
+test.each(['x', 'x@y'])('both versions skip "%s" while its run outlasts its record', async (id) => {
+  const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
+  const [old, current] = peers as [Peer, Peer];
+  job.options = { remember: 1_000 };
+  for (const [runner, other] of [
+    [old, current],
+    [current, old],
+  ] as const) {
+    const finish = job.holdWork();
+    const running = job.call(runner, id);
+    await world.advance(60_000);
+    expect(await job.fire([other], id)).toBe(0);
+    finish();
+    expect(await world.run(running)).toBe(true);
+    await world.advance(60_000);
   }
 });
 

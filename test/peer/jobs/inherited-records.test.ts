@@ -1,0 +1,29 @@
+/** A job's record that earlier releases wrote before the mesh was upgraded (rule 15.3). */
+
+import { expect, test } from 'vitest';
+import { findInPages, hasTime } from '../../../src/peer/jobs/singletons/due-times.ts';
+import { contentOf, dayMs, readJobRecord } from '../../../src/peer/jobs/singletons/job-record.ts';
+import type { StoredRecord } from '../../../src/protocol/model/record.ts';
+import { due } from './job-world.ts';
+
+function read(fields: object) {
+  const value = JSON.stringify({ origin: 1, count: 70, runs: [], series: [], ...fields });
+  return readJobRecord({ value, keepMs: dayMs, ageMs: 0 } as StoredRecord);
+}
+
+test('a record without ranges keeps its due times', () => {
+  const { ranges, series } = read({ series: [[due, due, 0]], horizon: 0 });
+  expect([ranges, hasTime(series, due)]).toEqual([[], true]);
+});
+
+test('a time does not run if it may have been dropped, whatever the reason', async () => {
+  const record = read({ ranges: [[dayMs, 0, due, 'too-old']] });
+  const pages = { wall: due, keepMs: dayMs, access: async () => '' };
+  expect(await findInPages(record, due - 1, pages)).toBe('no-room');
+  expect(await findInPages(record, due + 1, pages)).toBe('new');
+});
+
+test('a record is written with the horizon 0, so that wire version 4 skips no time', () => {
+  const { value } = contentOf(read({ ranges: [], horizon: due, unlisted: 6 }), 0);
+  expect(JSON.parse(value)).toMatchObject({ horizon: 0 });
+});
