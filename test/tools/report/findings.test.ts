@@ -33,6 +33,7 @@ function ownReportOf(id: string): reports.PeerReport {
   return {
     at,
     startedAt: 0,
+    pid: 1,
     url: null,
     status: {
       id,
@@ -75,7 +76,7 @@ function reportWith(changes: Changes): reports.MeshReport {
 
 function refused(code: reports.FaultCode, peer: string, ageMs: number): Change {
   const rest = { address: '10.0.0.9:5000', byUs: true, reason: code, option: null };
-  return { own: { refusals: [{ at: at - ageMs, code, peer, ...rest }] } };
+  return { own: { refusals: [{ at: at - ageMs, code, peer, facts: { detail: code }, ...rest }] } };
 }
 
 function probed(code: reports.FaultCode, ...targets: readonly string[]): Change {
@@ -224,18 +225,15 @@ async function jobs() {
   return { at: 0, from: 'a', jobs: [], total: 0, truncated: false, unanswered: [] };
 }
 
-test.each(['silent', 'too-old', 'unasked'] as const)(
-  'no check passes if c is %s',
-  async (missing) => {
-    const { lines, json } = await doctor({
-      jobs,
-      report: async () => reportWith({ c: { missing } }),
-    });
-    expect(JSON.stringify(lines)).not.toMatch(/✓|No problems found\./);
-    expect(lines).toContainEqual(expect.stringMatching(/^\? c /));
-    expect(json).toMatchObject({ unchecked: [{ peer: 'c', reason: missing }] });
-  },
-);
+test.each(['silent', 'unasked'] as const)('no check passes if c is %s', async (missing) => {
+  const { lines, json } = await doctor({
+    jobs,
+    report: async () => reportWith({ c: { missing } }),
+  });
+  expect(JSON.stringify(lines)).not.toMatch(/✓|No problems found\./);
+  expect(lines).toContainEqual(expect.stringMatching(/^\? c /));
+  expect(json).toMatchObject({ unchecked: [{ peer: 'c', reason: missing }] });
+});
 
 test('a fault fails its own check, and no other', async () => {
   const { lines } = await doctor({

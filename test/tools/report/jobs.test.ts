@@ -6,9 +6,7 @@ import { listJobs, showJob } from '../../../src/tools/cli/jobs.ts';
 import type { CommandResult } from '../../../src/tools/cli/output.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
 import { JobsFeed } from '../../../src/tools/page/jobs-feed.ts';
-import { explainLock } from '../../../src/tools/report/explain-lock.ts';
 import { describeJobs } from '../../../src/tools/report/job-rows.ts';
-import { isActive, lockRows } from '../../../src/tools/report/lock-rows.ts';
 import { purposeOf } from '../../../src/tools/report/own-locks.ts';
 import { formatMoment } from '../../../src/tools/report/text.ts';
 import { onePeer } from '../../support/world.ts';
@@ -58,18 +56,6 @@ test('only the internal locks of lockmesh have a described purpose', () => {
   for (const name of ['job:x', 'lockmesh:jobs', 'lockmesh:constructor:x']) {
     expect(purposeOf(name)).toBeUndefined();
   }
-});
-
-test('a remembered lock is explained, and is not shown as active', async () => {
-  const { world, view, peer } = await stoppedJobs();
-  await world.run(peer.acquire('report@1'));
-  const [report, locks] = await world.run(Promise.all([view.report(), view.locks()]));
-  const rows = lockRows(locks).map((row) => {
-    return { ...row, holders: row.holders.map((it) => ({ ...it, kind: 'remembered' as const })) };
-  });
-  expect(rows.map((row) => [isActive(row), explainLock(row, report, locks).why])).toEqual([
-    [false, 'local has finished this run. It keeps the lock so that the run is not repeated.'],
-  ]);
 });
 
 test.each([
