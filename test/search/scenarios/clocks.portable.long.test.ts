@@ -4,7 +4,7 @@ import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
-import { simTest } from './sim-test.ts';
+import { simTest } from '../../support/rule-checks/sim-test.ts';
 
 // Kleppmann's "How to do distributed locking" describes two Redlock failures. (1) One node's clock
 // jumps ahead, so it drops a lock early, and forms a second majority with the nodes that never had

@@ -3,7 +3,7 @@
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, failed, granted, lossOf } from './asked.ts';
-import { simTest } from './sim-test.ts';
+import { simTest } from '../../support/rule-checks/sim-test.ts';
 
 // The blocking problem of two-phase commit (Gray 1978; Skeen 1981): the coordinator crashes after
 // the voters have voted yes, but before they learn the decision. They can neither commit nor abort.

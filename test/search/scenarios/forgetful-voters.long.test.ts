@@ -3,7 +3,7 @@
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, cut, granted, lossOf } from './asked.ts';
-import { simTest } from './sim-test.ts';
+import { simTest } from '../../support/rule-checks/sim-test.ts';
 
 // The README of dsync (MinIO) describes this failure: lock servers keep their votes in memory. With
 // three of eight servers down, a lock is acquired with the votes of servers 1 to 5. Servers 4 and 5

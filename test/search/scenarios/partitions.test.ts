@@ -3,7 +3,7 @@
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { type Asked, ask, cut, failed, granted, lossOf } from './asked.ts';
-import { simTest } from './sim-test.ts';
+import { simTest } from '../../support/rule-checks/sim-test.ts';
 
 // In dsync and others, a holder keeps its lock alive by refreshing it, and treats a refresh as
 // successful once it is sent or gets no response. An isolated holder's refreshes never arrive, so

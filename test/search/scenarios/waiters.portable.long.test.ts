@@ -3,7 +3,7 @@
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
 import { ask, failed, granted } from './asked.ts';
-import { simTest } from './sim-test.ts';
+import { simTest } from '../../support/rule-checks/sim-test.ts';
 
 // etcd 11456 and 16221: a client's lease expires while it waits in a mutex queue. When the key
 // ahead of its own is deleted, it assumes that its turn has come. The lock is then granted both to
