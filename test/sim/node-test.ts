@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import dgram from 'node:dgram';
 import { test } from 'node:test';
-import { runSim, type SimReport } from '../../src/sim/index.ts';
+import type { SimReport } from '../../src/sim/index.ts';
+import { runSim } from '../support/rule-checks/with-rules.ts';
 
 /** The nodes take turns with a lock, and await every kind of simulated promise. */
 function run(): Promise<SimReport> {

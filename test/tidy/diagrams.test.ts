@@ -4,10 +4,10 @@
  */
 
 import { expect, test } from 'vitest';
-import { runSim } from '../../src/sim/run/run-sim.ts';
 import type { Sim } from '../../src/sim/scenario/sim.ts';
 import { traceToMermaid } from '../../src/sim/trace/to-mermaid.ts';
 import { isPeerEvent, type Trace } from '../../src/sim/trace/trace-event.ts';
+import { runSim } from '../support/rule-checks/with-rules.ts';
 import { textOf } from '../support/sources.ts';
 
 /** Runs a grant, a handoff and a crash. Returns the times before, between and after them. */

@@ -54,7 +54,8 @@ export interface OneRun {
   readonly keepAlives: number;
   readonly messages: number;
   readonly tasks: number;
-  readonly effects: Readonly<Record<string, number>>;
+  /** Whether a simulated process exited with a non-zero code. */
+  readonly hasErrorExit: boolean;
   readonly goalTracker: GoalTracker;
   readonly hash: string;
   readonly checkpoints: readonly string[];
@@ -175,7 +176,7 @@ function reportOf(runState: RunState, { steps }: RunSetup): OneRun {
     keepAlives: delivered.keepAlives,
     messages: delivered.messages,
     tasks: kernel.taskCount,
-    effects: effects.all(),
+    hasErrorExit: effects.of('processes exited with an error') > 0,
     hash: kernel.hash.digest,
     checkpoints: kernel.checkpoints,
   };

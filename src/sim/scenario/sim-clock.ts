@@ -56,11 +56,10 @@ export class SimClock {
 
   /**
    * Stops the monotonic clock. The process continues to run, but its timers do not fire. For the
-   * rest of the run, the simulator stops checking the guarantees that depend on working clocks,
-   * such as mutual exclusion.
+   * rest of the run, the simulator stops checking mutual exclusion, which needs working clocks.
    */
   freeze(): void {
-    this.#runState.checks?.noteFrozen();
+    this.#runState.assumptions.noteFrozen();
     this.#host.machine.clock.freeze(this.#runState.world.kernel.nowUs, this);
     this.#host.process.onClockChange();
   }

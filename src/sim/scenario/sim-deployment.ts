@@ -384,19 +384,6 @@ export class SimDeployment {
     this.#injectDiscoveryFault('is frozen', options);
   }
 
-  /**
-   * Allows split brain for the next `ms` milliseconds. Normally, a run fails if two meshes can hold
-   * locks at the same time. Use this method to test how your service behaves when two peers hold
-   * the same lock. If you call it again, the new period replaces the previous one.
-   *
-   * @throws `TypeError` for an invalid duration
-   * @internal
-   */
-  allowTwoMeshes(ms: number): void {
-    const untilMs = this.#runState.nowMs + msOf('allow split brain', ms);
-    this.#runState.checks?.allowTwoMeshes(untilMs);
-  }
-
   #injectDiscoveryFault(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
     const act = 'inject a discovery fault';
     knownOptions(act, options, ['for', 'zone']);

@@ -11,9 +11,6 @@ export type Effect =
   | 'dials refused'
   | 'dials swallowed'
   | 'duplicates refused'
-  | 'leases expired'
-  | 'links closed as silent'
-  | 'members joined'
   | 'messages corrupted'
   | 'messages held'
   | 'messages lost'
@@ -25,26 +22,17 @@ export type Effect =
   | 'peers refused for their options'
   | 'processes exited with an error'
   | 'processes killed'
-  | 'processes paused past their lease'
   | 'processes restarted'
-  | 'processes suspended'
-  | 'records lost in a founding'
-  | 'records lost with a quorum'
-  | 'votes forgotten';
+  | 'processes suspended';
 
 export class Effects {
-  readonly #counts = new Map<Effect, number>();
+  readonly counts: Map<Effect, number> = new Map();
 
-  count(effect: Effect, times = 1): void {
-    if (times > 0) this.#counts.set(effect, (this.#counts.get(effect) ?? 0) + times);
+  count(effect: Effect): void {
+    this.counts.set(effect, this.of(effect) + 1);
   }
 
   of(effect: Effect): number {
-    return this.#counts.get(effect) ?? 0;
-  }
-
-  /** Returns all counts, sorted by effect name. */
-  all(): Readonly<Record<string, number>> {
-    return Object.fromEntries([...this.#counts].sort(([one], [other]) => (one < other ? -1 : 1)));
+    return this.counts.get(effect) ?? 0;
   }
 }

@@ -103,10 +103,3 @@ function timesPowerOfTwo(us: number, exponent: number): number {
   const rest = exponent - whole * 65_536;
   return Math.max(1, Math.floor(us * 2 ** whole * (1 + rest / 65_536)));
 }
-
-/** Returns the longest possible message delay. */
-export function slowestMs(latency: Latency): number {
-  // An exponential delay is longest for a draw near 0, and a uniform or log-normal one near 2^32.
-  const draws = [0, 0x0010_0000, 0xffff_ffff];
-  return Math.max(...draws.map((draw) => delayUs(latency, draw))) / 1_000;
-}

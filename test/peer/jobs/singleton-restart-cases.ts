@@ -9,9 +9,10 @@ import type { Peer } from '../../../src/peer/api/peer.ts';
 import type { Fire, SingletonOptions } from '../../../src/peer/api/singleton.ts';
 import { codeOf } from '../../../src/peer/api/thrown-values.ts';
 import type { Directory } from '../../../src/peer/runtime/runtime.ts';
-import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
+import type { Sim, SimNode } from '../../../src/sim/index.ts';
 import { runFilesOf } from '../../search/campaign/saved-run-check.ts';
 import { failureIn } from '../../search/mutation/search.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 type Cases = Readonly<Record<string, () => Promise<void>>>;
 

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
 import type { Peer } from '../../../src/peer/api/peer.ts';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf, gate } from '../../support/waiting.ts';
 import { meshOfThree } from '../../support/world.ts';
 import { due } from './job-world.ts';

@@ -1,7 +1,10 @@
 /** Tests the campaign, and the `Sim` methods that it calls at the end of each run. */
 
 import { expect, test } from 'vitest';
-import { runSim, type Scenario, swarm } from '../../../src/sim/index.ts';
+import { type Scenario, swarm } from '../../../src/sim/index.ts';
+import { checkAtRest } from '../../support/rule-checks/run-checks.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
+import { healOnly } from '../../support/sim-internals.ts';
 import { failureOf } from './failure-of.ts';
 import { gather, ofDiscovery, ofFixedVoters, parseRun, runsOf } from './stories.ts';
 
@@ -49,7 +52,7 @@ test.each([
 test('healOnly() clears the faults of some nodes, and the rest last until heal()', async () => {
   await runSim({}, async (sim) => {
     for (const node of sim.nodes) node.pause(1_000);
-    sim.healOnly(['a', 'b']);
+    healOnly(sim, ['a', 'b']);
     await sim.sleep(5_000);
     expect(sim.nodes.map(({ isPaused }) => isPaused)).toEqual([false, false, true]);
     expect(() => sim.node('a').pause(100)).toThrow('Call heal() first');
@@ -61,7 +64,7 @@ test('healOnly() clears the faults of some nodes, and the rest last until heal()
 test('checkAtRest() fails a run that has not released its lock', async () => {
   const forgetful: Scenario = async (sim) => {
     await sim.node('a').peer.acquire('x');
-    sim.checkAtRest();
+    checkAtRest(sim);
   };
   await expect(runSim({}, forgetful)).rejects.toMatchObject({ source: 'rest' });
 });

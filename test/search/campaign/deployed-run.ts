@@ -16,6 +16,7 @@ import type {
 } from '../../../src/sim/index.ts';
 import type { PlatformFaults } from '../../../src/sim/world/discovery.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
+import { allowTwoMeshes, checkAtRest } from '../../support/rule-checks/run-checks.ts';
 import { Budget, lookMs, promptMs } from './budget.ts';
 import type { JobGoal } from './job-terms.ts';
 import { JudgedRun } from './judged-run.ts';
@@ -279,7 +280,7 @@ export class DeployedRun extends JudgedRun {
   async breakAssumption(seconds: number): Promise<void> {
     const { deployment, service, sim } = this;
     this.hasOneMesh = false;
-    deployment.allowTwoMeshes((seconds + 15) * 1_000);
+    allowTwoMeshes(sim, (seconds + 15) * 1_000);
     await this.pass(seconds);
     const ready = deployment.instances.filter(isReady);
     const meshes = new Set(ready.map(({ peer }) => peer.status().discovery?.foundedAt));
@@ -339,7 +340,7 @@ export class DeployedRun extends JudgedRun {
     if (observers.length > 0) await this.until(hasOneLeader, 25);
     service.end();
     await this.pass(30);
-    sim.checkAtRest();
+    checkAtRest(sim);
     const isFalse = this.isMild && service.warnings.has('two-meshes');
     this.check('warnings', !isFalse, 'One mesh ran, but a peer warns of two-meshes');
     await requireProgressUnderFault(this);

@@ -5,7 +5,9 @@
 
 import type { Election } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
-import { slowestMs } from '../../../src/sim/world/latency.ts';
+import { checkAtRest } from '../../support/rule-checks/run-checks.ts';
+import { healOnly, sizesOf } from '../../support/sim-internals.ts';
+import { slowestMs } from '../../support/slowest-delay.ts';
 import type { Wish } from './calls.ts';
 import type { Run } from './run.ts';
 
@@ -22,7 +24,10 @@ const linkingMs = 1_000;
 export async function end(run: Run, observers: ReadonlyMap<SimNode, Election>): Promise<void> {
   const { changes, sim } = run;
   const quorum = changes.hasBegun ? drawQuorumOfChanges(run) : drawQuorum(run);
-  sim.healOnly(quorum.map(({ id }) => id));
+  healOnly(
+    sim,
+    quorum.map(({ id }) => id),
+  );
   await requireProgress(run, quorum);
   sim.heal();
   await within(run, 'liveness', () => changes.nodes.flatMap((node) => unfinished(run, node)));
@@ -30,9 +35,10 @@ export async function end(run: Run, observers: ReadonlyMap<SimNode, Election>): 
   const living = new Map([...observers].filter(([node]) => changes.nodes.includes(node)));
   if (living.size > 0) await requireOneLeader(run, living);
   await sim.sleep(Math.max(2 * changes.leaseMsMax, changes.hasBegun ? linkingMs : 0) + 100);
-  sim.checkAtRest();
-  for (const { id, sizes } of changes.nodes) {
-    run.check('rest', sizes.elections + sizes.observed === 0, `${id} keeps an election`);
+  checkAtRest(sim);
+  for (const node of changes.nodes) {
+    const { elections, observed } = sizesOf(node);
+    run.check('rest', elections + observed === 0, `${node.id} keeps an election`);
   }
   for (const node of sim.nodes) void node.stop();
   await sim.sleep(changes.leaseMsMax + 2_000);

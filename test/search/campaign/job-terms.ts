@@ -2,6 +2,7 @@
 
 import { LockmeshError } from '../../../src/peer/index.ts';
 import type { Sim, SimProcess } from '../../../src/sim/index.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 
 export type JobGoal =
   | 'a fire was known after its winner had failed'
@@ -58,8 +59,8 @@ export function mayFail({ faultLevel }: Terms, { signal }: SimProcess, error: un
   return isExpected && (faultLevel !== 'steady' || signal.aborted);
 }
 
-export function hasLostRecords({ effects }: Sim): boolean {
-  return Object.keys(effects).some((effect) => effect.startsWith('records lost'));
+export function hasLostRecords(sim: Sim): boolean {
+  return Object.keys(effectsOf(sim)).some((effect) => effect.startsWith('records lost'));
 }
 
 export function mayRepeat({ sim, faultLevel }: Terms): boolean {

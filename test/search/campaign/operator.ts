@@ -1,7 +1,7 @@
 /** A simulated operator that updates peers with fixed IDs, one node at a time (section 16). */
 
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
-import { slowestMs } from '../../../src/sim/world/latency.ts';
+import { slowestMs } from '../../support/slowest-delay.ts';
 import { Assumptions, stateOf } from './assumptions.ts';
 import { meshOptionsOf, peerOptionsOf, type Release, startQuorumOf } from './release.ts';
 import type { Run } from './run.ts';

@@ -6,6 +6,7 @@
  */
 
 import type { SimProcess } from '../../../src/sim/index.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { isAlive, mayFail, mayRepeat, reach, type Terms } from './job-terms.ts';
 
 /** Times are true times. The result of the work is the index of its call. */
@@ -117,7 +118,7 @@ export class SharedWork {
   #checkAge(call: Call, winner: Call, ageMs: number): void {
     const { sim } = this.#terms;
     // As the manual says, a peer cannot measure this time.
-    if (sim.effects['processes suspended']) return;
+    if (effectsOf(sim)['processes suspended']) return;
     const driftMs = 0.02 * (ageMs + sim.now - call.atMs);
     const lateMs = ageMs - Math.min(call.keepMs, winner.keepMs);
     const what = `gives ${call.process.id} a result that is ${Math.round(ageMs)} ms old`;

@@ -2,7 +2,7 @@
  * Stories in which the mesh changes its configuration (protocol section 12).
  *
  * They call `run.changes.propose` to test that section in isolation. No process may restart under
- * the same ID, so their swarm has no crashes, shutdowns or extra peers (`guests`).
+ * the same ID, so their swarm has no crashes, shutdowns or extra peers.
  * `run.changes.kill` crashes a node permanently, unless a current or proposed configuration would
  * lose its quorum.
  *

@@ -5,6 +5,7 @@
 
 import type { Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
+import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { lookMs } from './budget.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { closePorts, partition } from './firewall.ts';
@@ -184,5 +185,5 @@ async function restartSome(run: DeployedRun, nodes: readonly SimNode[]): Promise
 /** `play` ends this period when it repairs the firewall. */
 function allowSplitBrain(run: DeployedRun): void {
   run.hasOneMesh = false;
-  run.deployment.allowTwoMeshes(3_600_000);
+  allowTwoMeshes(run.sim, 3_600_000);
 }

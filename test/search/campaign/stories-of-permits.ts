@@ -2,7 +2,7 @@
 
 import { LockmeshError } from '../../../src/peer/index.ts';
 import type { SwarmOptions } from '../../../src/sim/index.ts';
-import { slowestMs } from '../../../src/sim/world/latency.ts';
+import { slowestMs } from '../../support/slowest-delay.ts';
 import type { Wish } from './calls.ts';
 import type { DeployedRun } from './deployed-run.ts';
 import { Permits } from './permits.ts';

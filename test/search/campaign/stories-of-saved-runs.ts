@@ -6,6 +6,7 @@ import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Process } from '../../../src/sim/world/process.ts';
 import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
+import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { DueRunCheck } from './due-run-check.ts';
 import { isAlive } from './job-terms.ts';
@@ -207,7 +208,7 @@ export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
     await run.pass(10, 20);
     // After a full shutdown, tokens follow the wall clock, so they are not ordered between these
     // meshes (rule 13.7). There is only one process, so nothing else is excused.
-    run.deployment.allowTwoMeshes(3_600_000);
+    allowTwoMeshes(run.sim, 3_600_000);
     await job.restart(() => clock.jump(ms));
     if (random.chance(0.5)) clock.jump(-ms);
     else await job.restart(() => clock.jump(-ms));

@@ -11,6 +11,7 @@ import type { SimNode, SimPeerOptions } from '../../../src/sim/index.ts';
 import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
 import type { Instance, Placement } from '../../../src/sim/world/discovery.ts';
 import { omitFromOwnList } from '../../support/own-list.ts';
+import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { drainOf } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { confirm, hasQuorum, start, votes } from './stories-of-bootstrap.ts';
@@ -92,7 +93,7 @@ async function removeLabelBesideJob(run: DeployedRun, policy: Policy): Promise<v
   if (policy === 'rejects') {
     const gapMs = 2 * platformEffects.leaseMs;
     run.hasOneMesh = false;
-    deployment.allowTwoMeshes(gapMs);
+    allowTwoMeshes(run.sim, gapMs);
     void run.sim.sleep(gapMs).then(() => (run.hasOneMesh = true));
   }
   await awaitRival(run, run.add(5, { boot: run.ms(1, 2), lag: 0 }));

@@ -147,7 +147,8 @@ export const storiesOfUse: Readonly<Record<string, Story>> = {
   'other processes appear beside the mesh': {
     goal: 'a second process with one id was refused',
     mesh: { isWarm: true },
-    faults: { kinds: [], guests: true },
+    faults: { kinds: [] },
+    hasGuests: true,
     play: (run) => traffic(run, run.leases(4)),
   },
 

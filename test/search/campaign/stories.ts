@@ -36,7 +36,8 @@ import { traffic } from './traffic.ts';
 export const faultyLeases = 5;
 
 const randomCalls: Story = {
-  faults: { guests: true },
+  faults: {},
+  hasGuests: true,
   play: (run) => traffic(run, run.leases(faultyLeases)),
 };
 

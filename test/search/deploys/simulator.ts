@@ -1,7 +1,7 @@
 /** Loads the simulator of this version or of a release, and with it that version's peer. */
 
 import { symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { runSim, Sim, SimNode } from '../../../src/sim/index.ts';
 import type { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
@@ -10,6 +10,7 @@ import type { Link } from '../../../src/sim/world/link.ts';
 import { omitFromOwnList } from '../../support/own-list.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { type Release, run, unpack } from '../../support/released.ts';
+import { withGuarantees } from '../../support/rule-checks/run-checks.ts';
 
 export interface Simulator {
   readonly runSim: typeof runSim;
@@ -31,7 +32,12 @@ export async function prepareRelease(release: Release): Promise<string> {
 
 export async function loadSimulator(directory: string): Promise<Simulator> {
   const load = (path: string) => import(pathToFileURL(join(directory, 'src/sim', path)).href);
-  const { runSim } = await load('index.ts');
+  const own: Pick<Simulator, 'runSim'> = await load('index.ts');
+  // The checks in test/support can watch only this version's simulator.
+  const isThisVersion = resolve(directory) === resolve(projectRoot());
+  const runSim: Simulator['runSim'] = (options, scenario) => {
+    return own.runSim(isThisVersion ? withGuarantees(options) : options, scenario);
+  };
   const runStates: typeof runStateOfSim = (await load('scenario/sim.ts')).runStateOfSim;
   const boot = (sim: Sim, { id }: SimNode): void => {
     const world = runStates.get(sim)?.world;

@@ -16,12 +16,12 @@ import {
   parseHistory,
   readTrace,
   recordPeer,
-  runSim,
   TraceSyntaxError,
   traceToHtml,
   traceToMermaid,
 } from '../../../src/sim/index.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { Disk, meshOfThree, onePeer } from '../../support/world.ts';
 import { fuzz, fuzzTimeoutMs, unlessRefused } from './fuzz.ts';
 import { changeJsonLines, changeMessagePack, changeWord } from './mutate.ts';

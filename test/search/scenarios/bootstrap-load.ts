@@ -1,8 +1,9 @@
 /** Measures the cost of a bootstrap in Kubernetes. See docs/internals/simulator.md for figures. */
 
 import type { Connection } from '../../../src/peer/runtime/transport.ts';
-import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
+import type { Sim, SimNode } from '../../../src/sim/index.ts';
 import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 type Load = Record<'dials' | 'lists' | 'messages', number>;
 

@@ -3,8 +3,9 @@
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { ask, cut, granted, lossOf } from './asked.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { ask, cut, granted, lossOf } from './asked.ts';
 
 // Kleppmann's "How to do distributed locking" describes two Redlock failures. (1) One node's clock
 // jumps ahead, so it drops a lock early, and forms a second majority with the nodes that never had
@@ -16,7 +17,7 @@ describe('scenario 5: a forward jump of the wall clock', () => {
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
     sim.node('b').clock.jump(3 * sim.mesh.lease);
-    expect(sim.effects['clocks jumped']).toBe(1);
+    expect(effectsOf(sim)['clocks jumped']).toBe(1);
 
     const second = ask(sim, 'c', 'x');
     await sim.sleep(2 * sim.mesh.lease);
@@ -110,7 +111,7 @@ describe('scenario 13: suspended virtual machines', () => {
     await sim.sleep(500);
     for (const node of sim.nodes) node.suspend(suspendedMs);
     await sim.sleep(suspendedMs);
-    expect(sim.effects['processes suspended']).toBe(3);
+    expect(effectsOf(sim)['processes suspended']).toBe(3);
     expect(first.held).toBe(false);
 
     const lock = await granted(sim, second, sim.mesh.lease);
@@ -155,7 +156,7 @@ describe('scenario 16: clock drift around and beyond maxClockDrift', () => {
     expect(sim.node('b').clock.monotonic).toBe(seen);
     expect(loss.at).toBeLessThan(sim.now);
     // While its clock is stopped, b never expires a's session.
-    expect(sim.effects['leases expired'] ?? 0).toBe(0);
+    expect(effectsOf(sim)['leases expired'] ?? 0).toBe(0);
     const early = ask(sim, 'c', 'x', { timeout: 1_000 });
     await sim.sleep(3_000);
     expect(early.lock).toBe(null);

@@ -4,8 +4,8 @@
 
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { type Asked, ask, granted } from './asked.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { type Asked, ask, granted } from './asked.ts';
 
 // JGroups PEER_LOCK asks every member, and each grants the first request that it receives. If a
 // receives x first and b receives y first, each request has one vote, needs both, and waits

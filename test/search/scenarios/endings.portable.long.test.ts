@@ -2,8 +2,9 @@
 
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { ask, failed, granted, lossOf } from './asked.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { ask, failed, granted, lossOf } from './asked.ts';
 
 // The blocking problem of two-phase commit (Gray 1978; Skeen 1981): the coordinator crashes after
 // the voters have voted yes, but before they learn the decision. They can neither commit nor abort.
@@ -22,7 +23,7 @@ describe('scenario 14: the coordinator crashes between prepare and commit', () =
     await sim.node('a').restart();
     await granted(sim, second);
     expect(goalsOf(sim)).toContain('a voter kept entries of an older incarnation');
-    expect(sim.effects['leases expired']).toBe(2);
+    expect(effectsOf(sim)['leases expired']).toBe(2);
     expect(second.grantedAt - diedAt).toBeGreaterThan(sim.mesh.lease - 2);
     expect(second.grantedAt - diedAt).toBeLessThan(sim.mesh.lease + 10);
   });
@@ -30,13 +31,13 @@ describe('scenario 14: the coordinator crashes between prepare and commit', () =
   simTest('with COMMIT lost, the next token is still greater', { network: 1 }, async (sim) => {
     const first = ask(sim, 'a', 'x');
     await sim.at('commit sent', { node: 'a', with: 'c' });
-    const lostBefore = sim.effects['messages lost'] ?? 0;
+    const lostBefore = effectsOf(sim)['messages lost'] ?? 0;
     sim.node('a').crash({ network: 'reset, tail lost' });
     const diedAt = sim.now;
     const token = first.lock?.token ?? Number.POSITIVE_INFINITY;
     const heard = sim.at('commit delivered', { timeout: 5 });
     expect(await heard.then(Boolean, () => false)).toBe(false);
-    expect(sim.effects['messages lost']).toBe(lostBefore + 2);
+    expect(effectsOf(sim)['messages lost']).toBe(lostBefore + 2);
 
     const second = ask(sim, 'b', 'x');
     const lock = await granted(sim, second);
@@ -72,7 +73,7 @@ describe('scenario 14: the coordinator crashes between prepare and commit', () =
     const second = ask(sim, 'b', 'x');
     expect(await failed(sim, second)).toBe('ERR_NO_QUORUM');
     await sim.sleep(sim.mesh.lease);
-    expect(sim.effects['leases expired']).toBe(2);
+    expect(effectsOf(sim)['leases expired']).toBe(2);
 
     await sim.node('a').restart();
     await expect(sim).toConvergeWithin(sim.mesh.lease);
@@ -172,7 +173,7 @@ describe('scenario 15: SIGTERM', () => {
     expect(loss.code).toBe('ERR_PEER_CLOSED');
     expect(loss.at - calledAt).toBeLessThan(501);
     expect(sim.now - calledAt).toBeLessThan(500 + 1_000 + 100);
-    expect(sim.effects['messages held']).toBeGreaterThan(0);
+    expect(effectsOf(sim)['messages held']).toBeGreaterThan(0);
 
     const lock = await granted(sim, waiting);
     expect(waiting.grantedAt - calledAt).toBeLessThan(sim.mesh.lease + 10);

@@ -2,8 +2,9 @@
 
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { ask, cut, granted, lossOf } from './asked.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { ask, cut, granted, lossOf } from './asked.ts';
 
 // The README of dsync (MinIO) describes this failure: lock servers keep their votes in memory. With
 // three of eight servers down, a lock is acquired with the votes of servers 1 to 5. Servers 4 and 5
@@ -17,7 +18,7 @@ describe('scenario 1: volatile votes, eight voters', () => {
     for (const id of ['f', 'g', 'h']) sim.node(id).crash();
     const first = await sim.node('a').peer.acquire('x');
     for (const id of ['d', 'e']) sim.node(id).crash();
-    expect(sim.effects['votes forgotten']).toBe(2);
+    expect(effectsOf(sim)['votes forgotten']).toBe(2);
     await Promise.all(['d', 'e', 'f', 'g', 'h'].map((id) => sim.node(id).restart()));
 
     const second = ask(sim, 'h', 'x');
@@ -46,7 +47,7 @@ describe('scenario 1: volatile votes, eight voters', () => {
 
       const second = ask(sim, 'h', 'x');
       const lock = await granted(sim, second);
-      expect(sim.effects['votes forgotten']).toBe(2);
+      expect(effectsOf(sim)['votes forgotten']).toBe(2);
       expect(loss).toMatchObject({ code: 'ERR_LOCK_LOST' });
       expect(loss.at).toBeLessThan(second.grantedAt);
       // Clock rates differ by 100 ppm.
@@ -64,7 +65,7 @@ describe('scenario 12: a voter restarts and forgets its votes', () => {
     cut(sim, 'a', 'c');
     const first = await sim.node('a').peer.acquire('x');
     sim.node('b').crash();
-    expect(sim.effects['votes forgotten']).toBe(1);
+    expect(effectsOf(sim)['votes forgotten']).toBe(1);
     const settled = sim.at('settled delivered', { node: 'b', with: 'a' });
     await sim.node('b').restart();
     await settled;
@@ -102,7 +103,7 @@ describe('scenario 12: a voter restarts and forgets its votes', () => {
     const first = await sim.node('a').peer.acquire('x');
     await sim.sleep(5);
     for (const id of ['b', 'c']) sim.node(id).crash();
-    expect(sim.effects['votes forgotten']).toBe(2);
+    expect(effectsOf(sim)['votes forgotten']).toBe(2);
     const peers = await Promise.all(['b', 'c'].map((id) => sim.node(id).restart()));
     await Promise.all(peers.map((peer) => peer.ready()));
     expect(goalsOf(sim)).toContain('a voter left recovery when all had settled');
@@ -118,7 +119,7 @@ describe('scenario 12: a voter restarts and forgets its votes', () => {
     const loss = lossOf(sim, first);
     await sim.sleep(5);
     for (const id of ['b', 'c']) sim.node(id).crash();
-    expect(sim.effects['votes forgotten']).toBe(2);
+    expect(effectsOf(sim)['votes forgotten']).toBe(2);
     sim.partition('isolate');
     const restartedAt = sim.now;
     await Promise.all(['b', 'c'].map((id) => sim.node(id).restart()));
@@ -154,7 +155,7 @@ simTest(
     await sim.at('vote delivered', { node: 'a', with: 'b', timeout: 5 });
     sim.node('b').crash({ network: 'reset' });
     cut(sim, 'a', 'b');
-    expect(sim.effects['votes forgotten']).toBe(2);
+    expect(effectsOf(sim)['votes forgotten']).toBe(2);
     const restartedAt = sim.now;
     await sim.node('b').restart();
     await sim.at('settled delivered', { node: 'b', nth: 3, timeout: 500 });
@@ -169,7 +170,7 @@ simTest(
     const second = ask(sim, 'e', 'x');
     const voted = await sim.at('vote delivered', { node: 'e', with: 'c' });
     expect(voted.at - lastHeardByC).toBeGreaterThan(sim.mesh.lease - 10);
-    expect(sim.effects['leases expired']).toBe(1);
+    expect(effectsOf(sim)['leases expired']).toBe(1);
 
     // b would complete e's quorum. It must not vote yet, because a still counts its forgotten vote.
     expect(first.held).toBe(true);

@@ -1,7 +1,7 @@
 /** The claims that peers keep on a nearly full semaphore do not hide a free permit. */
 
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const permits = 45;
 

@@ -4,8 +4,8 @@
 
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { type Asked, ask, granted } from './asked.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { type Asked, ask, granted } from './asked.ts';
 
 // Curator 796 and 1138: a writer downgrades to a reader while another writer is queued. The new
 // reader queues behind that writer, which is waiting for it. Redisson 4796: two readers both

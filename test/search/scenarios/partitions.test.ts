@@ -2,8 +2,9 @@
 
 import { describe, expect } from 'vitest';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
-import { type Asked, ask, cut, failed, granted, lossOf } from './asked.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { type Asked, ask, cut, failed, granted, lossOf } from './asked.ts';
 
 // In dsync and others, a holder keeps its lock alive by refreshing it, and treats a refresh as
 // successful once it is sent or gets no response. An isolated holder's refreshes never arrive, so
@@ -24,8 +25,8 @@ describe('scenario 2: a holder whose renewals do not arrive', () => {
       const partition = sim.partition(shape, { order: ['a', 'b', 'c'] });
 
       const lock = await granted(sim, second);
-      expect(sim.effects['messages held']).toBeGreaterThan(0);
-      expect(sim.effects['leases expired']).toBeGreaterThanOrEqual(2);
+      expect(effectsOf(sim)['messages held']).toBeGreaterThan(0);
+      expect(effectsOf(sim)['leases expired']).toBeGreaterThanOrEqual(2);
       expect(loss).toMatchObject({ code: 'ERR_LOCK_LOST' });
       expect(loss.at).toBeLessThan(second.grantedAt);
       // The last echo may be as old as the interval between two keep-alive frames.
@@ -58,7 +59,7 @@ describe('scenario 4: a mesh that is partitioned into equal halves', () => {
           expect(await failed(sim, each)).toBe('ERR_NO_QUORUM');
           expect(each.failedAt - each.askedAt).toBeLessThan(2_000 + 100);
         }
-        expect(sim.effects['messages held']).toBeGreaterThan(0);
+        expect(effectsOf(sim)['messages held']).toBeGreaterThan(0);
 
         partition.heal();
         await expect(sim).toConvergeWithin(sim.mesh.lease);
@@ -120,7 +121,7 @@ simTest('scenario 11: a and c take turns if both reach only b', { network: 1 }, 
     last = lock.token;
     await sim.sleep(10);
   }
-  expect(sim.effects['messages held']).toBeGreaterThan(0);
+  expect(effectsOf(sim)['messages held']).toBeGreaterThan(0);
   expect(
     sim
       .node('a')

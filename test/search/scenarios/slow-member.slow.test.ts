@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { Sim, SimNode } from '../../../src/sim/index.ts';
+import { checkAtRest } from '../../support/rule-checks/run-checks.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 interface Parts {
@@ -55,7 +56,7 @@ test('a slow member that waits for a permit or in acquireAny does not block othe
     sim.heal();
     await Promise.all(calls);
     await sim.sleep(10_000);
-    sim.checkAtRest();
+    checkAtRest(sim);
   }));
 
 test('the timeout of a slow member counts from its original call', () =>

@@ -1,7 +1,7 @@
 /** The simulator produces the same results on Linux, macOS and Windows. */
 
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 test('a replay token from Linux replays a run in single-host mode', async () => {
   const options = {

@@ -2,8 +2,9 @@
 
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { ask, failed, granted } from './asked.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
+import { ask, failed, granted } from './asked.ts';
 
 // etcd 11456 and 16221: a client's lease expires while it waits in a mutex queue. When the key
 // ahead of its own is deleted, it assumes that its turn has come. The lock is then granted both to
@@ -28,7 +29,7 @@ simTest(
     const pausedAt = sim.now;
     const lock = await granted(sim, next);
     expect(next.grantedAt - pausedAt).toBeGreaterThan(0.7 * sim.mesh.lease);
-    expect(sim.effects['leases expired']).toBeGreaterThanOrEqual(2);
+    expect(effectsOf(sim)['leases expired']).toBeGreaterThanOrEqual(2);
 
     const read = sim.at('release delivered', { node: 'a', timeout: 1 });
     sim.node('a').resume();
@@ -53,7 +54,7 @@ describe('scenario 9: the next attempt of the same peer', () => {
     const again = ask(sim, 'a', 'x', { timeout: 500 });
     expect(await failed(sim, again)).toBe('ERR_LOCK_TIMEOUT');
     // b and c have not responded. The PREPARE and ABORT messages from a are still in flight.
-    expect(sim.effects['messages held']).toBeGreaterThanOrEqual(4);
+    expect(effectsOf(sim)['messages held']).toBeGreaterThanOrEqual(4);
     const voted = sim.at('vote delivered', { node: 'a', timeout: 10 });
     partition.heal();
     const lock = await granted(sim, ask(sim, 'a', 'x'), 10);

@@ -2,6 +2,7 @@
 
 import type { Sim, SimOptions } from '../../../src/sim/index.ts';
 import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
+import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { isReady } from '../campaign/deployed-run.ts';
 import { acrossHosts, close, type Faults, onOneHost, restart } from './faults.ts';
 import type { Workload } from './workload.ts';
@@ -92,7 +93,7 @@ function start(sim: Sim, boot: number): Promise<void> {
 /** Breaks the assumption of discovery: a new, isolated peer is listed only to itself. */
 async function splitBrain(sim: Sim, workload: Workload): Promise<void> {
   const { deployment } = sim;
-  deployment.allowTwoMeshes(600_000);
+  allowTwoMeshes(sim, 600_000);
   deployment.isolate(['a']);
   const node = deployment.add({ boot: 1 });
   await sim.until(() => node.isUp);

@@ -1,7 +1,9 @@
 /** Faults that a swarm rarely draws take effect, and then end. */
 
 import { expect, test } from 'vitest';
-import { runSim, swarm } from '../../../src/sim/index.ts';
+import { swarm } from '../../../src/sim/index.ts';
+import { guestSwarm } from '../../support/guest-swarm.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 test('a strobe fault moves a wall clock back and forth, and then restores it', async () => {
   const nodes = [{ id: 'a', disk: true }];
@@ -20,7 +22,7 @@ test('a strobe fault moves a wall clock back and forth, and then restores it', a
 });
 
 test('a guest with different options is refused by all voters', async () => {
-  const faults = swarm({ kinds: [], guests: true, for: 500 });
+  const faults = guestSwarm({ kinds: [], for: 500 });
   const options = { faults, seeds: 6, peer: { lease: 1_000 } };
   const { effects } = await runSim(options, (sim) => sim.sleep(5_000));
   expect(effects['peers refused for their options']).toBeGreaterThan(0);

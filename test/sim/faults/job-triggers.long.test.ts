@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { AsyncResource } from 'node:async_hooks';
 import nodeConsole from 'node:console';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { runSim, swarm } from '../../../src/sim/index.ts';
+import { swarm } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 const faults = swarm({ for: 20_000, requests: true, resets: true });

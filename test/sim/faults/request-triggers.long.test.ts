@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { expect, test } from 'vitest';
-import { runSim, swarm } from '../../../src/sim/index.ts';
+import { swarm } from '../../../src/sim/index.ts';
 import { resolveSim } from '../../../src/sim/options/resolve-sim.ts';
 import { stepsOf } from '../../../src/sim/state/scheduled-faults.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 const peer = { lease: 1_000 };

@@ -4,8 +4,10 @@
 
 import { assert, describe, expect, test } from 'vitest';
 import { drawFaultSteps, type SimFaultKind, swarm } from '../../../src/sim/faults/swarm.ts';
-import { runSim, type Scenario, type SimOptions } from '../../../src/sim/index.ts';
+import type { Scenario, SimOptions } from '../../../src/sim/index.ts';
 import { meshOf, resolveSim } from '../../../src/sim/options/resolve-sim.ts';
+import { guestSwarm } from '../../support/guest-swarm.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const nodes = ['a', 'b', 'c'].map((id) => ({ id, disk: true }));
 
@@ -40,7 +42,7 @@ test.each([
   ['a spare node', { nodes: ['a', 'b', 'c', { id: 'd', spare: true }] }],
   ['delays of over half a lease', { network: 600, peer: { lease: 1_000 }, cold: true }],
 ])('an idle scenario passes under a swarm with %s', async (_, options) => {
-  const faults = swarm({ for: 500, guests: true });
+  const faults = guestSwarm({ for: 500 });
   const report = await runSim({ ...options, faults, seeds: 30 }, (sim) => sim.sleep(600));
   expect(report.seeds).toBe(30);
 });
@@ -83,7 +85,7 @@ test.each([
   ['a member', { id: 'd', votes: false }, true],
   ['a spare node', { id: 'd', spare: true }, false],
 ])('a guest joins only a mesh with members: %s is listed first', async (_, first, joins) => {
-  const faults = swarm({ for: 500, guests: true, kinds: [] });
+  const faults = guestSwarm({ for: 500, kinds: [] });
   const options = { faults, nodes: [first, ...nodes] };
   const traces = await Promise.all(
     [1, 2, 3, 4].map((seed) => traceOf({ ...options, seeds: [seed] })),

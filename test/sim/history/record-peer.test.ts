@@ -2,14 +2,9 @@
 
 import { expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
-import {
-  checkHistory,
-  HistoryError,
-  HistoryRecorder,
-  recordPeer,
-  runSim,
-} from '../../../src/sim/index.ts';
+import { checkHistory, HistoryError, HistoryRecorder, recordPeer } from '../../../src/sim/index.ts';
 import type { Sim } from '../../../src/sim/scenario/sim.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 type Scene = { a: Peer; b: Peer; sim: Sim; recorder: HistoryRecorder };
 

@@ -10,8 +10,9 @@ import timers from 'node:timers/promises';
 import zlib from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/index.ts';
-import { runSim, swarm } from '../../../src/sim/index.ts';
+import { swarm } from '../../../src/sim/index.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 const saved = {

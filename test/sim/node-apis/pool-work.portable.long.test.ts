@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import zlib from 'node:zlib';
 import bcrypt from 'bcrypt';
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const { privateKey } = crypto.generateKeyPairSync('ed25519');
 const data = Buffer.from('data');

@@ -5,7 +5,8 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import pino from 'pino';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
+import type { Sim, SimNode } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const zero = Date.UTC(2026, 0, 1);
 const hour = 3_600_000;

@@ -6,7 +6,7 @@ import { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { createGzip, gzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const savedFetch = fetch;
 

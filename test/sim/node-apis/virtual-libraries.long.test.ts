@@ -6,7 +6,7 @@ import Fastify from 'fastify';
 import Koa from 'koa';
 import supertest from 'supertest';
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 test.each([
   [

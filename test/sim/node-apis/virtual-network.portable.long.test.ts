@@ -7,7 +7,9 @@ import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { runSim, swarm } from '../../../src/sim/index.ts';
+import { swarm } from '../../../src/sim/index.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const simulate = (scenario) => runSim({ twice: true }, scenario);
 const hello = () =>
@@ -58,7 +60,7 @@ describe('Node', () => {
       const stopping = sim.sleep(20).then(() => sim.node('a').stop());
       expect(await get('http://a')).toBe('hi');
       await stopping;
-      expect(sim.effects['processes killed']).toBeUndefined();
+      expect(effectsOf(sim)['processes killed']).toBeUndefined();
       expect(await get('http://a')).toBe('ECONNREFUSED');
     }));
 });

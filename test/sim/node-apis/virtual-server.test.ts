@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 test.each(['close', 'closeIdleConnections', 'closeAllConnections'])(
   '%s() closes the connections in the order of their arrival, so that a seed repeats',

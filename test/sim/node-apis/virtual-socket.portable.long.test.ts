@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test, vi } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const host = '127.0.0.1';
 

@@ -4,9 +4,10 @@
 
 import { describe, expect, test } from 'vitest';
 import { coreVersion } from '../../../src/protocol/wire/version.ts';
-import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
+import { type Sim, swarm } from '../../../src/sim/index.ts';
 import { shrinkList } from '../../../src/sim/run/shrink.ts';
 import { formatToken, parseToken } from '../../../src/sim/run/sim-token.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { smallPlan } from '../../support/small-plan.ts';
 
 const nothing = (): void => {};

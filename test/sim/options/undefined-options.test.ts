@@ -8,11 +8,9 @@ import { expect, test } from 'vitest';
 import { lockCommands } from '../../../src/sim/fast-check.ts';
 import {
   checkHistory,
-  checkTrace,
   HistoryRecorder,
   type HistoryRecorderOptions,
   recordPeer,
-  runSim,
   type Sim,
   type SimAtOptions,
   type SimClockOptions,
@@ -25,6 +23,7 @@ import {
   traceToHtml,
   traceToMermaid,
 } from '../../../src/sim/index.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 /** All options of a call, each of them `undefined`. */
 type Absent<Options> = { readonly [Name in keyof Options]-?: undefined };

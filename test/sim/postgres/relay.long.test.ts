@@ -3,8 +3,8 @@
 import nodeConsole from 'node:console';
 import pg from 'pg';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
 import { startPostgres } from '../../support/postgres.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 const server = await startPostgres();

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
-import { HistoryRecorder, recordPeer, runSim, type SimProcess } from '../../../src/sim/index.ts';
+import { HistoryRecorder, recordPeer, type SimProcess } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 type Place = (process: SimProcess, fail: () => void) => unknown;
 

@@ -2,7 +2,9 @@
 
 import nodeConsole from 'node:console';
 import { expect, test, vi } from 'vitest';
-import { formatTrace, readTrace, runSim, swarm, traceToHtml } from '../../../src/sim/index.ts';
+import { formatTrace, readTrace, swarm, traceToHtml } from '../../../src/sim/index.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf } from '../../support/waiting.ts';
 
 async function lateWrite(sim) {
@@ -42,7 +44,7 @@ test('shrinking keeps the original failure, even with a shared assertion helper'
   const failure = await errorOf(
     runSim({ faults }, async (sim) => {
       await sim.sleep(2_000);
-      check(!sim.effects['processes killed']);
+      check(!effectsOf(sim)['processes killed']);
       check(false);
     }),
   );

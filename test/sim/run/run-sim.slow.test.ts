@@ -6,15 +6,11 @@
 import dgram from 'node:dgram';
 import { describe, expect, test } from 'vitest';
 import { installGuards } from '../../../src/sim/guards/guards.ts';
-import {
-  runSim,
-  type Sim,
-  type SimFailure,
-  type SimOptions,
-  swarm,
-} from '../../../src/sim/index.ts';
+import { type Sim, type SimFailure, type SimOptions, swarm } from '../../../src/sim/index.ts';
 import { resolveSim } from '../../../src/sim/options/resolve-sim.ts';
 import { type RunSetup, runSeed } from '../../../src/sim/run/run-seed.ts';
+import { effectsOf } from '../../support/rule-checks/run-checks.ts';
+import { runSim, withRules } from '../../support/rule-checks/with-rules.ts';
 
 /** Three nodes take turns with a lock, and log each event to `lines`. */
 async function takeTurns(sim: Sim, lines: string[]): Promise<void> {
@@ -88,7 +84,7 @@ describe('runSim()', () => {
 
   test('is not affected by inspecting tasks or recording call sites', async () => {
     const uninstall = installGuards();
-    const sim = resolveSim({});
+    const sim = resolveSim(withRules({}));
     const hashOf = async (more: Partial<RunSetup>): Promise<string> => {
       const lines: string[] = [];
       const setup = { sim, seed: 7, steps: [], ...more };
@@ -174,7 +170,7 @@ describe('a failure', () => {
   /** Fails if the run has both a crash and a partition. */
   const scenario = async (sim: Sim): Promise<void> => {
     await sim.sleep(15_000);
-    const { effects } = sim;
+    const effects = effectsOf(sim);
     const isBad = (effects['processes killed'] ?? 0) > 0 && (effects['messages held'] ?? 0) > 0;
     if (isBad) throw new Error('A crash and a partition');
   };

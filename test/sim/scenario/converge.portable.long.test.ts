@@ -1,7 +1,9 @@
 /** After `converge()`, the mesh grants locks, even if its peers had stale state before. */
 
 import { expect, test } from 'vitest';
-import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
+import { type Sim, swarm } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
+import { healOnly } from '../../support/sim-internals.ts';
 
 const peer = { lease: 1_000 };
 
@@ -65,7 +67,7 @@ test.each(['stop', 'restart'] as const)('waits for the next process after %s()',
 test('healOnly() restarts only the given nodes after their pending stops', async () => {
   await runSim({ peer }, async (sim) => {
     const stops = sim.nodes.map((node) => node.stop());
-    sim.healOnly(['a', 'b']);
+    healOnly(sim, ['a', 'b']);
     await Promise.all(stops);
     await sim.sleep(100);
     expect(sim.nodes.map(({ isUp }) => isUp)).toEqual([true, true, false]);

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const lease = 1_000;
 const partitionMs = 6 * lease;

@@ -2,7 +2,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
-import { runSim, type Sim, type SimOptions, swarm } from '../../../src/sim/index.ts';
+import { type Sim, type SimOptions, swarm } from '../../../src/sim/index.ts';
+import { allowTwoMeshes, checkAtRest } from '../../support/rule-checks/run-checks.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 /** With these options, a mesh bootstraps within three seconds. */
 const quick = { discovery: { cache: 0, lag: 0 }, peer: { discoveryDelay: 0, lease: 2_000 } };
@@ -62,7 +64,7 @@ describe('a deployment', () => {
   test('fails a run with split brain, unless the scenario allows it', async () => {
     const evict = (allowedMs: number) => {
       return runSim({ ...quick, nodes: 1 }, async (sim) => {
-        sim.deployment.allowTwoMeshes(allowedMs);
+        allowTwoMeshes(sim, allowedMs);
         sim.deployment.isolate('zone-1');
         sim.deployment.unlist('a');
         sim.deployment.add({ boot: 0 });
@@ -132,10 +134,6 @@ describe('invalid input', () => {
     [{ discovery: {}, nodes: 0, peer: { quorum: 2 } }, 'omitted when "discover" is set'],
     [{ discovery: {}, nodes: 0, faults: swarm() }, 'the "nodes" option must be at least 1'],
     [
-      { discovery: {}, faults: swarm({ guests: true }) },
-      'with discovery, the "guests" option of swarm() must be false',
-    ],
-    [
       { peer: { discover: 'peers:7400' } },
       'peer.discover is not supported in a simulation. Use the "discovery" option instead',
     ],
@@ -183,7 +181,7 @@ describe('checkAtRest() two leases after a rolling update', () => {
   test('allows the dials to the departed instances', async () => {
     await runSim(options, async (sim) => {
       await roll(sim);
-      sim.checkAtRest();
+      checkAtRest(sim);
     });
   });
 
@@ -191,7 +189,7 @@ describe('checkAtRest() two leases after a rolling update', () => {
     const run = runSim(options, async (sim) => {
       await roll(sim);
       peerParts.get(sim.node('e').peer)?.runtime.setTimer(1_000, () => {});
-      sim.checkAtRest();
+      checkAtRest(sim);
     });
     await expect(run).rejects.toThrow(/e still has \d+ active timers/);
   });

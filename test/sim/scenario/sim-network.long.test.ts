@@ -3,10 +3,11 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { runSim, type Sim, swarm } from '../../../src/sim/index.ts';
+import { type Sim, swarm } from '../../../src/sim/index.ts';
 import { goalsOf } from '../../support/goals/goals.ts';
-import { withRules } from '../../support/rule-checks/with-rules.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { connect, listen } from '../../support/sim-channel.ts';
+import { healOnly } from '../../support/sim-internals.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
@@ -41,7 +42,7 @@ describe('sim.link()', () => {
   });
 
   test('drop() can drop one message of a type, and the link then closes on the gap', async () => {
-    const { effects } = await runSim(withRules(shortLease), async (sim) => {
+    const { effects } = await runSim(shortLease, async (sim) => {
       const drop = sim.link('a', 'b').drop('commit').once();
       await using lock = await sim.node('a').peer.acquire('x');
       await sim.sleep(2_000);
@@ -284,7 +285,7 @@ describe('a channel that is still connecting', () => {
 test('release() does not speed up a link that healOnly() has already healed', async () => {
   await runSim({ nodes: 2, network: 10 }, async (sim) => {
     sim.link('a', 'b').slow(10);
-    sim.healOnly(['a', 'b']);
+    healOnly(sim, ['a', 'b']);
     sim.link('a', 'b').release();
     const startedAt = sim.now;
     await sim.node('a').peer.acquire('x');
@@ -306,7 +307,7 @@ test.each([
 
 test('the removal of an instance after healOnly fails the run', async () => {
   const run = runSim({ discovery: {} }, async (sim) => {
-    sim.healOnly(['a', 'b']);
+    healOnly(sim, ['a', 'b']);
     await sim.deployment.remove('c');
   });
   await expect(run).rejects.toMatchObject({ name: 'SimFailure', source: 'scenario' });

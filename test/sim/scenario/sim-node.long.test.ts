@@ -3,8 +3,10 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import { runSim, type SimProcess, swarm } from '../../../src/sim/index.ts';
+import { type SimProcess, swarm } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { connect, listen } from '../../support/sim-channel.ts';
+import { sizesOf } from '../../support/sim-internals.ts';
 
 const shortLease = { peer: { lease: 1_000 } };
 
@@ -57,17 +59,15 @@ describe('crash()', () => {
     expect(after).toBeLessThan(before);
   });
 
-  test('makes the sizes property throw', async () => {
+  test('makes sizesOf() throw', async () => {
     await runSim(shortLease, async (sim) => {
       const node = sim.node('a');
       const lock = await node.peer.acquire('x');
-      expect(node.sizes).toMatchObject({ rounds: 1, entries: 1, sessions: 3 });
+      expect(sizesOf(node)).toMatchObject({ rounds: 1, entries: 1, sessions: 3 });
       await lock.release();
-      expect(node.sizes).toMatchObject({ rounds: 0, entries: 0, sessions: 3 });
+      expect(sizesOf(node)).toMatchObject({ rounds: 0, entries: 0, sessions: 3 });
       node.crash();
-      expect(() => node.sizes).toThrow(
-        'Cannot read the sizes property of node a: the node is down',
-      );
+      expect(() => sizesOf(node)).toThrow('Node a is down');
     });
   });
 

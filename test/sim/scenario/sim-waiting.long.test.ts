@@ -3,13 +3,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import {
-  runSim,
-  type Sim,
-  type SimFailure,
-  type SimOptions,
-  type SimProcess,
-} from '../../../src/sim/index.ts';
+import type { Sim, SimFailure, SimOptions, SimProcess } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 async function failureOf(
   options: SimOptions,

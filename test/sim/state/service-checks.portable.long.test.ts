@@ -3,8 +3,9 @@
 import nodeConsole from 'node:console';
 import { expect, test, vi } from 'vitest';
 import { createPeer } from '../../../src/peer/index.ts';
-import { runSim, swarm } from '../../../src/sim/index.ts';
+import { swarm } from '../../../src/sim/index.ts';
 import { optionsFromEnv } from '../../../src/tools/env/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 /** @returns the notices */
 async function simulate(program, options = {}) {

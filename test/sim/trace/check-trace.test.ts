@@ -2,7 +2,8 @@
 
 import { expect, test, vi } from 'vitest';
 import { Node } from '../../../src/protocol/node.ts';
-import { checkTrace, runSim, type Trace } from '../../../src/sim/index.ts';
+import type { Trace } from '../../../src/sim/index.ts';
+import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 test('checkTrace reports whether the replay reproduces an internal error', async () => {
   const { step } = Node.prototype;

@@ -1,9 +1,9 @@
 /** A trace with missing records causes neither a false alarm nor a false all-clear. */
 
 import { beforeAll, describe, expect, test } from 'vitest';
-import * as sim from '../../../src/sim/index.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import { isPeerEvent, type PeerEvent } from '../../../src/sim/trace/trace-event.ts';
+import * as sim from '../../support/rule-checks/with-rules.ts';
 
 let events: readonly PeerEvent[] = [];
 

@@ -5,20 +5,26 @@
 
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Frame, Message, State } from '../../../src/protocol/model/message.ts';
-import * as sim from '../../../src/sim/index.ts';
 import { linesOfEvent } from '../../../src/sim/trace/describe-event.ts';
 import { isPeerEvent, type PeerEvent, type Trace } from '../../../src/sim/trace/trace-event.ts';
-import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
+import {
+  checkTrace,
+  formatTrace,
+  readTrace,
+  runSim,
+  type Sim,
+  type SimOptions,
+} from '../../support/rule-checks/with-rules.ts';
 
 type Edit = (event: PeerEvent) => object;
 
-async function record(options: sim.SimOptions, play: (mesh: sim.Sim) => Promise<void>) {
+async function record(options: SimOptions, play: (mesh: Sim) => Promise<void>) {
   let text = '';
   const trace = (events: Trace): void => {
-    text = sim.formatTrace(events);
+    text = formatTrace(events);
   };
   await runSim({ ...options, trace }, play);
-  return sim.readTrace(text);
+  return readTrace(text);
 }
 
 /** The findings after an edit of the processes whose names match. */

@@ -1,7 +1,7 @@
 /** Traces and histories as editors save them, and with hidden characters in names. */
 
 import { beforeAll, describe, expect, test } from 'vitest';
-import * as sim from '../../../src/sim/index.ts';
+import * as sim from '../../support/rule-checks/with-rules.ts';
 
 const name = 'file:\u202egnp\u009b31m\u200b\u2028\u{e0041}\n';
 const shown = 'file:\\u202egnp\\x9b31m\\u200b\\u2028\\u{e0041}';

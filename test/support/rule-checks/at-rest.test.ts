@@ -1,13 +1,14 @@
-/** `sim.checkAtRest()` on a standalone peer, whose cached locks have no timer. */
+/** `checkAtRest()` on a standalone peer, whose cached locks have no timer. */
 
 import { describe, expect, test } from 'vitest';
-import { runSim } from '../../../src/sim/index.ts';
+import { checkAtRest } from './run-checks.ts';
+import { runSim } from './with-rules.ts';
 
 function checkAfterRelease(linger: number, waitMs: number): Promise<unknown> {
   return runSim({ nodes: 1, seeds: 1 }, async (sim) => {
     await sim.node('a').peer.withLock('x', () => {}, { linger });
     await sim.sleep(waitMs);
-    sim.checkAtRest();
+    checkAtRest(sim);
   });
 }
 

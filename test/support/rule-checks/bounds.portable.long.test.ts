@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { OverloadedError } from '../../../src/peer/index.ts';
+import { sizesOf } from '../sim-internals.ts';
 import { runSim } from './with-rules.ts';
 
 test('a claim beyond claimsMax does not disturb the checks of the next claim', async () => {
@@ -20,6 +21,6 @@ test('a voter at entriesMax may keep the locks that the other voters have grante
   await runSim({ nodes: 5, peer }, async (sim) => {
     for (const name of 'stuvwxyz') await Promise.allSettled([sim.node('a').peer.tryAcquire(name)]);
     await sim.sleep(10_000);
-    expect(Math.max(...sim.nodes.map(({ sizes }) => sizes.entries))).toBeGreaterThan(2);
+    expect(Math.max(...sim.nodes.map((node) => sizesOf(node).entries))).toBeGreaterThan(2);
   });
 });

@@ -1,4 +1,4 @@
-/** `simTest`, with the checks for individual protocol rules enabled. */
+/** `simTest` with all checks. It is not in with-rules.ts, which must also load without vitest. */
 
 import { type DeclareSimTest, simTest as declareTest } from '../../../src/sim/vitest.ts';
 import { withRules } from './with-rules.ts';

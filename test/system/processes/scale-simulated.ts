@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import type { Lock } from '../../../src/peer/api/lock.ts';
 import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
+import { sizesOf } from '../../support/sim-internals.ts';
 import type { Case } from './case.ts';
 
 export type Sizes = Record<'voters' | 'members' | 'held' | 'waiters' | 'names' | 'lease', number>;
@@ -146,7 +147,9 @@ async function take(process: SimProcess, name: string): Promise<Lock> {
   });
 }
 
-function requireNothingLeft({ id, peer, sizes }: SimNode, sessionsMax: number): void {
+function requireNothingLeft(node: SimNode, sessionsMax: number): void {
+  const { id, peer } = node;
+  const sizes = sizesOf(node);
   const { held, pending } = peer.status();
   const left = `${id} keeps too much: ${JSON.stringify({ ...sizes, held, pending })}`;
   assert(sizes.entries + sizes.rounds + sizes.awaiting + held + pending === 0, left);

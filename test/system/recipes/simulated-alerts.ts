@@ -7,10 +7,11 @@ import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { onTestFinished } from 'vitest';
 import { importService } from '../../../src/peer/lazy-tools.ts';
-import { runSim, type Sim, type SimOptions, type SimProcess } from '../../../src/sim/index.ts';
+import type { Sim, SimOptions, SimProcess } from '../../../src/sim/index.ts';
 import { Process } from '../../../src/sim/world/process.ts';
 import { registerMetrics } from '../../../src/tools/metrics/index.ts';
 import { projectRoot } from '../../support/project-root.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 export const minute = 60_000;

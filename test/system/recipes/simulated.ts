@@ -12,8 +12,14 @@ import assert from 'node:assert/strict';
 import { runSim } from 'lockmesh/sim';
 
 const [entry, method, path] = process.argv.slice(2);
-const { effects, grants } = await runSim({ seeds: 2, twice: true }, async (sim) => {
-  for (const node of sim.nodes) void node.run(({ load }) => load(new URL(entry, import.meta.url)));
+const { grants } = await runSim({ seeds: 2, twice: true }, async (sim) => {
+  const starts = [0, 0, 0];
+  for (const node of sim.nodes) {
+    void node.run(({ load }) => {
+      starts[node.index] += 1;
+      return load(new URL(entry, import.meta.url));
+    });
+  }
   const ask = ({ id }) => fetch('http://' + id + ':3000' + path, { method }).then((it) => it.ok);
   await sim.sleep(1_000);
   assert.deepEqual(await Promise.all(sim.nodes.map(ask)), [true, true, true]);
@@ -24,9 +30,10 @@ const { effects, grants } = await runSim({ seeds: 2, twice: true }, async (sim) 
   sim.node('b').crash();
   await sim.converge(60_000);
   await sim.sleep(30_000);
+  assert.deepEqual(starts, [2, 2, 1]);
   assert.deepEqual(await Promise.all(sim.nodes.map(ask)), [true, true, true]);
 });
-assert(grants > 0 && effects['processes restarted'] === 4);`;
+assert(grants > 0);`;
 
 async function simulate(recipes: Recipes, ...args: readonly string[]): Promise<void> {
   recipes.write('simulation.mjs', simulation);

@@ -7,7 +7,8 @@ import { join, resolve } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createPeer } from '../../../src/peer/index.ts';
-import { formatHistory, formatTrace, runSim } from '../../../src/sim/index.ts';
+import { formatHistory, formatTrace } from '../../../src/sim/index.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const cwd = fs.mkdtempSync(join(tmpdir(), 'lockmesh-trace-'));
 const program = resolve('dist/package/cli.cjs');

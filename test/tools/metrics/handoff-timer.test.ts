@@ -1,8 +1,9 @@
 /** `HandoffTimer` sees each grant, and keeps only the newest names. */
 
 import { expect, test } from 'vitest';
-import { runSim, type Trace } from '../../../src/sim/index.ts';
+import type { Trace } from '../../../src/sim/index.ts';
 import { HandoffTimer } from '../../../src/tools/metrics/handoff-timer.ts';
+import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const claimOn = (name: string) => {
   return { resources: [{ name, mode: 'exclusive' as const }], askedAt: 0 };

@@ -1,0 +1,30 @@
+/** Reaches the parts of a simulation that its public API does not expose. */
+
+import assert from 'node:assert/strict';
+import type { NodeSizes } from '../../src/protocol/node.ts';
+import type { Sim, SimNode, SimNodeName } from '../../src/sim/index.ts';
+import { runStateOfSim } from '../../src/sim/scenario/sim.ts';
+import { hostOfNode } from '../../src/sim/scenario/sim-node.ts';
+import type { RunState } from '../../src/sim/state/run-state.ts';
+
+export function runStateOf(sim: Sim): RunState {
+  return runStateOfSim.get(sim) ?? assert.fail('The simulation has no run state');
+}
+
+/** Returns counts of the items that a node's peer keeps in memory. */
+export function sizesOf(node: SimNode): NodeSizes {
+  return hostOfNode.get(node)?.core?.sizes ?? assert.fail(`Node ${node.id} is down`);
+}
+
+/**
+ * Heals the faults on the given nodes and on the links between them, to test that a quorum is
+ * enough to make progress.
+ *
+ * Partitions, crashes and pauses that affect other nodes last until `sim.heal()`. Until then, a new
+ * partition, crash or pause throws an error, but `link.hold()` and `deployment.isolate()` work.
+ */
+export function healOnly(sim: Sim, nodes: readonly SimNodeName[]): void {
+  const runState = runStateOf(sim);
+  const indices = nodes.map((which) => sim.node(which).index);
+  runState.healOnly(runState.hosts.filter((_, index) => indices.includes(index)));
+}
