@@ -47,10 +47,10 @@ const plainFunction = /\b(runSim|runSeeds?|simTest|checkTrace)\b/;
 
 /** Strings that name a module with such a function, or a directory from which to load one. */
 const plainModules: readonly RegExp[] = [
-  /src\/sim\/(index|vitest|adapter-core|run\/run-(sim|seed)|trace\/check-trace)\.[jt]s['"`]/,
+  /src\/sim\/(index|vitest|adapter-core|run\/run-(sim|seed)|trace\/check-trace)\.ts['"`]/,
   /['"]lockmesh\/sim(\/vitest)?['"]/,
   /(package|\.)\/(sim\.cjs|vitest\.mjs|adapter-core\.cjs)['"`]/,
-  /['"]dist\/src\/sim['"]/,
+  /['"]src\/sim['"]/,
 ];
 
 /** It searches the text, so that it also finds dynamic imports and programs in strings. */
