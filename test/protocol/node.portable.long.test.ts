@@ -23,6 +23,7 @@ import {
   type Vote,
 } from '../../src/protocol/index.ts';
 import { stampAt } from '../../src/protocol/model/clock.ts';
+import { claimsOf } from '../support/claims-of.ts';
 import { nodeOptions } from '../support/node-options.ts';
 import { acquire, at, prepareOf } from '../support/samples.ts';
 
@@ -44,7 +45,7 @@ describe('Node', () => {
     node.step(acquire(2, 'x'), at(2));
     const outputs = node.step({ type: 'release', claim: claimId(2) }, at(200));
     expect(outputs).toEqual([{ type: 'lost', claim: 1, reason: 'max-hold' }]);
-    expect(node.claims()).toEqual([]);
+    expect(claimsOf(node)).toEqual([]);
   });
 
   test('ignores the release of an unknown claim and the closing of an unknown link', () => {
@@ -407,7 +408,7 @@ function meshOfThree(limits: Limits = defaultLimits): {
 
 /** Returns an unconditional vote for the node's first claim. */
 function voteFor(node: Node): Vote {
-  const token = node.claims()[0]?.token ?? stamp(0);
+  const token = claimsOf(node)[0]?.token ?? stamp(0);
   const [round, given] = [roundNumber(1), generation(1)];
   return { type: 'vote', round, generation: given, token, after: [], floor: stamp(0) };
 }

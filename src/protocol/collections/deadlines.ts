@@ -23,11 +23,6 @@ export class Deadlines<Item> {
     this.#isPending = isPending;
   }
 
-  /** Number of items, including those that are no longer pending but not yet discarded. */
-  get size(): number {
-    return this.#heap.length;
-  }
-
   /** Returns the earliest deadline, or Infinity if there is none. */
   nextAt(): number {
     if (this.#heap.length === 0) return Infinity;

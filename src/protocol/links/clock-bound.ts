@@ -12,7 +12,7 @@ import type { ClockAhead } from '../model/output.ts';
 import type { VoterSet } from '../model/voter-set.ts';
 
 /** The hybrid clocks at the two ends of a link, and this machine's wall clock. */
-export interface ClocksSeen {
+interface ClocksSeen {
   readonly peer: PeerId;
   readonly theirs: Stamp;
   readonly ours: Stamp;

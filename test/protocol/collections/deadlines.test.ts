@@ -3,6 +3,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Deadlines } from '../../../src/protocol/collections/deadlines.ts';
+import { openBundle } from '../../support/open-bundle.ts';
+
+const file = 'src/protocol/collections/deadlines.ts';
+const { Deadlines: OpenDeadlines } = await openBundle(file, new Map());
 
 test('returns only pending items, ordered by deadline and then by insertion', () => {
   const anyStep = fc.tuple(fc.constantFrom('add', 'add', 'take', 'end'), fc.nat(20));
@@ -26,17 +30,17 @@ test('returns only pending items, ordered by deadline and then by insertion', ()
 });
 
 test('ended items do not pile up behind a pending one', () => {
-  const deadlines = new Deadlines<number>((item) => item % 10_000 === 0);
+  const deadlines = new OpenDeadlines((item) => item % 10_000 === 0);
   for (let item = 0; item < 30_000; item++) deadlines.add(item, item);
-  expect(deadlines.size).toBeLessThan(1_100);
+  expect(deadlines._heap.length).toBeLessThan(1_100);
   expect([1, 2, 3].map(() => deadlines.takeDue(Infinity))).toEqual([0, 10_000, 20_000]);
 });
 
 test('ended items are dropped even if no further item is added', () => {
   let isOver = false;
-  const deadlines = new Deadlines<number>((item) => item === 0 || !isOver);
+  const deadlines = new OpenDeadlines((item) => item === 0 || !isOver);
   for (let item = 0; item < 5_000; item++) deadlines.add(item, item);
   isOver = true;
   for (let step = 0; step < 7_000; step++) deadlines.nextAt();
-  expect(deadlines.size).toBe(1);
+  expect(deadlines._heap.length).toBe(1);
 });

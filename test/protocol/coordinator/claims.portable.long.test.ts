@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { nextInLine } from '../../../src/protocol/coordinator/claim-queues.ts';
 import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../../src/protocol/index.ts';
 import { conflicts } from '../../../src/protocol/model/resources.ts';
+import { claimsOf } from '../../support/claims-of.ts';
 import { nodeOptions } from '../../support/node-options.ts';
 import { acquire, at } from '../../support/samples.ts';
 
@@ -40,10 +41,10 @@ test('a claim is held if and only if no older claim conflicts with it', () => {
       const node = loneNode();
       for (const [number, step] of steps.entries()) {
         if ('type' in step) {
-          const claim = node.claims()[step.index]?.claim ?? claimId(0);
+          const claim = claimsOf(node)[step.index]?.claim ?? claimId(0);
           node.step({ type: step.type, claim }, at(0));
         } else node.step({ ...acquire(number + 1), ...step }, at(0));
-        const claims = node.claims();
+        const claims = claimsOf(node);
         const isFree = claims.map((claim, index) =>
           claims.slice(0, index).every((older) => !conflicts(older.resources, claim.resources)),
         );
