@@ -10,6 +10,7 @@ import type { Latency } from '../../src/sim/world/latency.ts';
 import type { Link } from '../../src/sim/world/link.ts';
 import { Network } from '../../src/sim/world/network.ts';
 import type { Actor } from '../../src/sim/world/schedule.ts';
+import { type Dials, dialsOf } from './dials.ts';
 
 /** A message from one machine to another. */
 interface Sent {
@@ -26,6 +27,7 @@ export function urlOf(machine: string): string {
 export class ManualNetwork extends Network {
   /** Sees every message, and may return other bytes to send instead. */
   onSend: (sent: Sent) => Uint8Array | undefined = () => {};
+  readonly dials: Dials = dialsOf(this);
   readonly #kernel: Kernel;
   readonly #processes = new Map<string, Actor>();
 

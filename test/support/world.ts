@@ -198,7 +198,7 @@ export async function meshOf<const Ids extends readonly string[]>(
   place: Place = {},
 ): Promise<Mesh<Ids>> {
   const world = new World();
-  world.network.isTls = !place.isPlain;
+  world.network.dials.isTls = !place.isPlain;
   const voters = ids.filter((id) => id !== 'm' && id !== 'n');
   const { members = voters.length < ids.length, lease = 10_000 } = options;
   const open = (id: string): Promise<MeshPeer> => {

@@ -57,17 +57,10 @@ export class Network {
   readonly onLink: Set<(link: Link) => void> = new Set();
   /** Called with each process that has exited or crashed. */
   onDied: (process: Actor, how: Death) => void = () => {};
-  /**
-   * Whether connections behave as with TLS, where an API call does not send its frame immediately.
-   * This lets a scenario act before the frame is sent.
-   */
-  isTls = true;
   readonly #setup: NetworkSetup;
   readonly #links = new Map<string, Link>();
   readonly #listeners = new Map<string, Listening>();
   readonly #pairs = new Set<Pair>();
-  /** The dials that have neither reached a listener nor closed. */
-  readonly #dialing = new Set<End>();
   readonly #remembered = new Map<Link, Map<number, Uint8Array>>();
   /** Unresponsive machines, which do not even refuse connections. */
   readonly #poweredOff = new Set<string>();
@@ -132,22 +125,12 @@ export class Network {
     };
   }
 
-  /** The number of open connections. */
-  get openCount(): number {
-    return [...this.#pairs].filter(({ dialer }) => dialer.isOpen).length;
-  }
-
   /** Returns the processes whose peers have a healthy connection to this process's peer. */
   linkedTo(process: Actor): readonly Actor[] {
     return [...this.#pairs].flatMap(({ dialer, acceptor }) => {
       const [own, other] = dialer.actor === process ? [dialer, acceptor] : [acceptor, dialer];
       return own.actor === process && own.isHealthy && other.isHealthy ? [other.actor] : [];
     });
-  }
-
-  /** Returns how many of a process's dials have neither reached a listener nor closed. */
-  dialCountOf(process: Actor): number {
-    return [...this.#dialing].filter(({ actor }) => actor === process).length;
   }
 
   /** Breaks the connections between two machines. Each end closes after its own delay. */
@@ -183,7 +166,6 @@ export class Network {
     for (const [url, listening] of [...this.#listeners]) {
       if (listening.actor === actor) this.#listeners.delete(url);
     }
-    for (const end of this.#dialing) if (end.actor === actor) this.#dialing.delete(end);
     if (how === 'silent') this.powerOff(actor.name);
     for (const pair of [...this.#pairs]) {
       for (const end of [pair.dialer, pair.acceptor]) if (end.actor === actor) end.die(how);
@@ -219,7 +201,6 @@ export class Network {
     const dial = { from, url, there: this.link(from.name, to), back: this.link(to, from.name) };
     const wire = this.#wire(isProgram, () => this.#forget(end));
     const end = new End(wire, from, { link: dial.there, remote: `${to}:7400` });
-    this.#dialing.add(end);
     const send = (): void => {
       const delayUs = dial.there.delayUs(dial.there.next());
       const run = (): void => this.#arrive(dial, end, wire);
@@ -250,7 +231,6 @@ export class Network {
     const origin = wire.isProgram ? undefined : this.#origins.get(from.name);
     const remote = `${origin ?? from.name}:${this.#lastPort}`;
     const acceptor = new End(wire, listening.actor, { link: back, remote });
-    this.#dialing.delete(end);
     end.pairWith(acceptor);
     this.#pairs.add({ dialer: end, acceptor });
     const { actor } = listening;
@@ -272,7 +252,6 @@ export class Network {
       kernel,
       effects,
       isProgram,
-      isTls: this.isTls,
       onGone,
       earlier: (link, ordinal) => this.#remembered.get(link)?.get(Math.floor(ordinal / 2)) ?? null,
       remember: (link, ordinal, bytes) => {
@@ -284,7 +263,6 @@ export class Network {
   }
 
   #forget(end: End): void {
-    this.#dialing.delete(end);
     for (const pair of [...this.#pairs]) {
       if (pair.dialer === end || pair.acceptor === end) this.#forgetIfGone(pair);
     }

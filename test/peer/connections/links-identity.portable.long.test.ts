@@ -253,7 +253,7 @@ describe('an unauthenticated client', () => {
       world.network.join('stranger').dial('ws://b:7400');
     }
     await world.settle();
-    expect(world.network.openCount).toBe(64);
+    expect(world.network.dials.openCount).toBe(64);
     world.join('a');
     await world.advance(1_000);
     expect(linkedTo(victim)).toEqual(['a']);
@@ -266,7 +266,7 @@ describe('an unauthenticated client', () => {
       const { connection } = await dial();
       connection.send(Buffer.from('garbage'));
     }
-    expect(world.network.openCount).toBeLessThan(65);
+    expect(world.network.dials.openCount).toBeLessThan(65);
   });
 });
 

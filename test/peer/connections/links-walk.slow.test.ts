@@ -54,7 +54,7 @@ async function walk(seed: number, tally: Tally): Promise<void> {
   }
   // Worst case: a dial that times out, the redial delay, and half a lease as a suspected duplicate.
   await advanceHeard(world, peers, 12_000);
-  expect(world.network.openCount, `seed ${seed}`).toBe(3);
+  expect(world.network.dials.openCount, `seed ${seed}`).toBe(3);
   for (const [id, peer] of peers) {
     expect(linkedTo(peer), `seed ${seed}: links of ${id}`).toHaveLength(2);
     for (const [, other] of peers) {

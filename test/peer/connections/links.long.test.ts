@@ -33,7 +33,7 @@ describe('Connections', () => {
         expect(linkedTo(peer)).toHaveLength(3);
         expect(peer.refusals).toEqual([]);
       }
-      expect(world.network.openCount).toBe(6);
+      expect(world.network.dials.openCount).toBe(6);
     }
   });
 
@@ -64,7 +64,7 @@ describe('Connections', () => {
         await world.settle();
         await world.advance(200);
         expect([early.events, late.events]).toEqual([[`up ${second} 1`], [`up ${first} 1`]]);
-        expect(world.network.openCount).toBe(1);
+        expect(world.network.dials.openCount).toBe(1);
       }
     }
   });
@@ -319,7 +319,7 @@ describe("a voter's dial to a member", () => {
     voter.links.dialMember(m, urlOf(m));
     await world.advance(1_000);
     expect([voter.events, member.events]).toEqual([['up m 1'], ['up a 1']]);
-    expect(world.network.openCount).toBe(1);
+    expect(world.network.dials.openCount).toBe(1);
   });
 
   test('times out, and is not repeated', async () => {
@@ -342,7 +342,7 @@ describe("a voter's dial to a member", () => {
       await world.advance(1_000);
       expect([linkedTo(voter), linkedTo(member)]).toEqual([[member.id], ['k']]);
       expect([...voter.refusals, ...member.refusals]).toEqual([]);
-      expect(world.network.openCount).toBe(1);
+      expect(world.network.dials.openCount).toBe(1);
     }
   });
 });

@@ -70,7 +70,7 @@ describe('a cold start', () => {
     const service = new Service();
     for (let index = 0; index < 30; index++) await service.start(`m${index}-`);
     await service.world.advance(1_500);
-    expect(service.world.network.openCount).toBeLessThan(30 * 8);
+    expect(service.world.network.dials.openCount).toBeLessThan(30 * 8);
   });
 });
 
@@ -210,14 +210,14 @@ describe('close()', () => {
     const peers = await service.form('a', 'b', 'c', 'd');
     await service.world.run(Promise.all(peers.map((peer) => peer.close())));
     await service.world.settle();
-    expect([service.world.timers.size, service.world.network.openCount]).toEqual([0, 0]);
+    expect([service.world.timers.size, service.world.network.dials.openCount]).toEqual([0, 0]);
   });
 
   test.each([{}, folder])('of each peer in turn does not wait, with %j', async (options) => {
     const service = new Service(options);
     const [a, b, c] = await service.form('a', 'b', 'c');
     for (const peer of [a, c, b]) await service.world.run(peer.close(), 10);
-    expect(service.world.network.openCount).toBe(0);
+    expect(service.world.network.dials.openCount).toBe(0);
   });
 
   test('of the only voter hands off the vote to a draining member', async () => {

@@ -9,7 +9,7 @@ const ids = ['a', 'b', 'c'];
 
 async function quietMesh({ isTls = false } = {}) {
   const world = new World();
-  world.network.isTls = isTls;
+  world.network.dials.isTls = isTls;
   const open = (id: string) => openPeer(world, voterOptions(id, ids));
   const [a] = await Promise.all([open('a'), open('b'), open('c')]);
   await world.run(a.ready());

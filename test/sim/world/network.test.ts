@@ -8,6 +8,7 @@ import { Kernel } from '../../../src/sim/world/kernel.ts';
 import { latencies } from '../../../src/sim/world/latency.ts';
 import { Network } from '../../../src/sim/world/network.ts';
 import type { Actor } from '../../../src/sim/world/schedule.ts';
+import { dialsOf } from '../../support/dials.ts';
 import { describeTransport, Recorder } from '../../support/transport-suite.ts';
 
 class Somebody implements Actor {
@@ -214,7 +215,7 @@ describe('a hostile link', () => {
   test('that sends an oversized message is closed by the receiver', async () => {
     const { wires } = await arrived('oversized');
     expect(wires.effects.of('messages oversized')).toBeGreaterThan(0);
-    expect(wires.network.openCount).toBe(0);
+    expect(dialsOf(wires.network).openCount).toBe(0);
   });
 
   test('decides the fate of each message independently of earlier messages', async () => {
