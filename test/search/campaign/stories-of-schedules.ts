@@ -3,6 +3,7 @@
 import type { SimNode } from '../../../src/sim/index.ts';
 import type { FileCall } from '../../../src/sim/world/run-files.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { onFileOperation } from './file-operations.ts';
 import { type JobGoal, reach } from './job-terms.ts';
 import type { Run } from './run.ts';
 import { runFilesOf } from './saved-run-check.ts';
@@ -224,9 +225,9 @@ async function atFileCall(
   const wanted = sim.random.pick(calls);
   await jobs.at();
   const hit = await new Promise<{ name: string; node: SimNode }>((resolve) => {
-    files.onCall = (actor, call, name) => {
+    onFileOperation(files, ({ actor, call, name }) => {
       if (call === wanted) resolve({ name, node: sim.node(actor.name) });
-    };
+    });
   });
   await sim.sleep(0);
   return hit;

@@ -2,6 +2,7 @@
 
 import { peerParts } from '../../../src/peer/peer-parts.ts';
 import type { DeployedStory } from './deployed-run.ts';
+import { onFileOperation } from './file-operations.ts';
 import { runFilesOf } from './saved-run-check.ts';
 
 const onOneHost = { discovery: { source: 'folder' }, holdsNothing: true, isBrief: true } as const;
@@ -22,9 +23,9 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
       let starts = 0;
       const files = runFilesOf(run.sim);
       if (files && fillsDisk) {
-        files.onCall = (_, call) => {
+        onFileOperation(files, ({ call }) => {
           if (call === 'write' && starts > 0) throw new Error('no space left on device');
-        };
+        });
       }
       run.deployment.run(({ peer, sleep }) => {
         const options = { catchUp: once, retries: 1, retryDelay: 100 };
