@@ -5,7 +5,7 @@
  */
 
 import type { SourceAnswer } from '../../peer/runtime/discovery-source.ts';
-import { type HostedPod, readPodList } from '../../protocol/discovery/own-pod.ts';
+import { type HostedPod, type PodIdentity, readPodList } from '../../protocol/discovery/own-pod.ts';
 import { type Pod, requestMsMax } from '../../protocol/discovery/pods.ts';
 import type { Kernel } from './kernel.ts';
 
@@ -16,10 +16,6 @@ export type Container = 'main' | 'sidecar';
 export class SimPod {
   /** The pod as the API reports it, once the `podIP` is known. */
   shown: HostedPod;
-  /** Whether the selector matches the pod. */
-  hasLabel = true;
-  /** Whether the service account token names the pod. A token from a Secret does not. */
-  hasBoundToken = true;
   /** Returns the delay of the next status, in milliseconds. */
   drawLag: () => number;
   readonly #kernel: Kernel;
@@ -67,13 +63,15 @@ export class SimPod {
 
   /** Converts a pod list into the discovery response for the peer in one container. */
   read(all: readonly HostedPod[], wall: number, container: Container): SourceAnswer {
+    const { pods, result } = readPodList(all, this.identityOf(container, wall));
+    return { ...result, pods };
+  }
+
+  /** Returns what the peer in one container knows about its own pod. */
+  identityOf(container: Container, wall: number): PodIdentity {
     const { addresses, name } = this.shown;
-    const podName = this.hasBoundToken ? name : undefined;
     const startedAt = this.#startedAt.get(container) ?? wall;
-    const identity = { podName, hostname: name, addresses, startedAt, wall };
-    const { likelyPod, pods, result } = readPodList(all, identity);
-    if (this.hasLabel || likelyPod !== undefined) return { ...result, pods };
-    return { ...result, pods, blocker: 'the selector does not match this pod' };
+    return { podName: name, hostname: name, addresses, startedAt, wall };
   }
 
   /** Returns the current status, as `readPods` would parse it. */

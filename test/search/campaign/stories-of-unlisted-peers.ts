@@ -16,6 +16,7 @@ import { drainOf } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { confirm, hasQuorum, start, votes } from './stories-of-bootstrap.ts';
 import { delayStatuses, firstLock, podOf, pods } from './stories-of-kubernetes.ts';
+import { setLabel, unbindToken } from './unlisted-pods.ts';
 
 /** What a network policy does with the connections that it does not admit. */
 type Policy = 'drops' | 'rejects';
@@ -39,7 +40,7 @@ async function startBatchProgram(run: DeployedRun, peer?: SimPeerOptions): Promi
   const node = run.add(1, { boot: 100, lag: 0, peer });
   const { pod } = instanceOf(node);
   if (pod === undefined) run.deployment.unlist(node.id);
-  else pod.hasLabel = false;
+  else setLabel(pod, false);
   await run.until(() => isReady(node), 60);
   return node;
 }
@@ -73,9 +74,9 @@ async function removeLabels(run: DeployedRun, policy: Policy): Promise<void> {
   const { voters } = deployment;
   run.hidesVoters = true;
   const ends = voters.map((voter) => applyPolicy(run, voter, policy));
-  for (const voter of voters) podOf(voter).hasLabel = false;
+  for (const voter of voters) setLabel(podOf(voter), false);
   await awaitRival(run, run.add(5, { boot: run.ms(0.1, 3), lag: 0 }));
-  for (const voter of voters) podOf(voter).hasLabel = true;
+  for (const voter of voters) setLabel(podOf(voter), true);
   for (const end of ends) end();
 }
 
@@ -87,7 +88,7 @@ async function removeLabelBesideJob(run: DeployedRun, policy: Policy): Promise<v
   await job.run(({ peer }) => peer.acquire('first'));
   await run.pass(0, 5);
   deployment.isolate('zone-1', { from: 'zone-5', refuses: policy === 'rejects' });
-  podOf(voter).hasLabel = false;
+  setLabel(podOf(voter), false);
   // This is a documented gap. After a refusal, the voter keeps its vote for a lease, and the Job
   // keeps its locks for one more. Without a refusal, a startup time of 1 s closes the gap.
   if (policy === 'rejects') {
@@ -98,7 +99,7 @@ async function removeLabelBesideJob(run: DeployedRun, policy: Policy): Promise<v
   }
   await awaitRival(run, run.add(5, { boot: run.ms(1, 2), lag: 0 }));
   await run.pass(10);
-  podOf(voter).hasLabel = true;
+  setLabel(podOf(voter), true);
   deployment.kill(job.id);
   run.sim.heal();
 }
@@ -106,13 +107,13 @@ async function removeLabelBesideJob(run: DeployedRun, policy: Policy): Promise<v
 /** A member loses its label, which it cannot know, and then gets the vote of the closing voter. */
 async function passVoteToUnlistedPod(run: DeployedRun): Promise<void> {
   const [old, member] = [run.pick('voter'), run.pick('member')];
-  podOf(member).hasLabel = false;
+  setLabel(podOf(member), false);
   await run.pass(0, 30);
   const refuses = run.sim.random.chance(0.5);
   run.deployment.isolate([member.id], { from: 'zone-5', refuses });
   await run.deployment.remove(old.id);
   await awaitRival(run, start(run, 5));
-  podOf(member).hasLabel = true;
+  setLabel(podOf(member), true);
   run.sim.heal();
 }
 
@@ -120,13 +121,13 @@ async function passVoteToUnlistedPod(run: DeployedRun): Promise<void> {
 async function pauseUnlistedVoter(run: DeployedRun): Promise<void> {
   const voter = run.pick('voter');
   run.deployment.isolate([voter.id], { refuses: true });
-  podOf(voter).hasLabel = false;
+  setLabel(podOf(voter), false);
   const rival = start(run, 5);
   await run.pass(3, 9);
   voter.pause(run.ms(6, 9.5));
   await awaitRival(run, rival);
   await run.pass(10);
-  podOf(voter).hasLabel = true;
+  setLabel(podOf(voter), true);
   run.sim.heal();
 }
 
@@ -140,8 +141,8 @@ async function reuseIpOfDeadPod(run: DeployedRun, hasBoundToken: boolean): Promi
   deployment.kill(dead.id, { lag: neverMs, network: 'silent' });
   await run.pass(2, 5);
   const worker = startBeside(run, dead, 'ip');
-  podOf(worker).hasLabel = false;
-  podOf(worker).hasBoundToken = hasBoundToken;
+  setLabel(podOf(worker), false);
+  if (!hasBoundToken) unbindToken(podOf(worker));
   // After 60 s, a peer accepts any "running" status (rule 13.19).
   await run.pass(80, 90);
   // With a bound token, the worker never votes, so it needs no list to be safe. Without one, it
@@ -258,7 +259,7 @@ async function removeAndRestoreLabel(run: DeployedRun, role: 'voter' | 'member')
   const { deployment, service, sim } = run;
   const node = run.pick(role);
   await run.pass(0, 12);
-  podOf(node).hasLabel = false;
+  setLabel(podOf(node), false);
   // A ReplicaSet replaces the pod. A StatefulSet cannot, because the name is taken.
   if (sim.random.chance(0.7)) deployment.add();
   await run.pass(25, 40);
@@ -267,7 +268,7 @@ async function removeAndRestoreLabel(run: DeployedRun, role: 'voter' | 'member')
   if (others.length > 0 && role === 'voter') {
     run.check('warnings', service.warnings.has('not-listed'), 'No peer warns of not-listed');
   }
-  podOf(node).hasLabel = true;
+  setLabel(podOf(node), true);
   await run.pass(10);
   for (const { id } of others) await deployment.remove(id, drainOf(run));
   await run.until(() => votes(node), 2);
@@ -284,7 +285,7 @@ async function removeLabelAfterScaleDown(run: DeployedRun): Promise<void> {
   const others = deployment.instances.filter((it) => it !== node);
   await Promise.all(others.map(({ id }) => deployment.remove(id)));
   await run.pass(0, 3);
-  podOf(node).hasLabel = false;
+  setLabel(podOf(node), false);
   deployment.add();
   await run.pass(25);
   checkVote(run, node);
@@ -295,7 +296,7 @@ async function removeLabelAfterScaleDown(run: DeployedRun): Promise<void> {
 async function updateBesideUnlistedMember(run: DeployedRun): Promise<void> {
   await run.warm(run.sim.random.pick([2, 4]));
   const member = run.pick('member');
-  podOf(member).hasLabel = false;
+  setLabel(podOf(member), false);
   await run.pass(0, 30);
   await replaceAllBut(run, member);
   await run.pass(15);
@@ -318,9 +319,9 @@ async function listNoPods(run: DeployedRun): Promise<void> {
   await run.warm(run.sim.random.pick([1, 2, 3, 4]));
   await run.pass(0, 12);
   const all = run.deployment.instances.map(podOf);
-  for (const pod of all) pod.hasLabel = false;
+  for (const pod of all) setLabel(pod, false);
   await run.pass(20);
-  for (const pod of all) pod.hasLabel = true;
+  for (const pod of all) setLabel(pod, true);
   await run.pass(15);
 }
 
