@@ -1,6 +1,7 @@
 /** Reaches the parts of a simulation that its public API does not expose. */
 
 import assert from 'node:assert/strict';
+import { peerParts } from '../../src/peer/peer-parts.ts';
 import type { NodeSizes } from '../../src/protocol/node.ts';
 import type { Sim, SimNode, SimNodeName } from '../../src/sim/index.ts';
 import { runStateOfSim } from '../../src/sim/scenario/sim.ts';
@@ -13,7 +14,8 @@ export function runStateOf(sim: Sim): RunState {
 
 /** Returns counts of the items that a node's peer keeps in memory. */
 export function sizesOf(node: SimNode): NodeSizes {
-  return hostOfNode.get(node)?.core?.sizes ?? assert.fail(`Node ${node.id} is down`);
+  const peer = hostOfNode.get(node)?.peer ?? assert.fail(`Node ${node.id} is down`);
+  return peerParts.get(peer)?.core.driver.sizes ?? assert.fail(`Node ${node.id} has no core`);
 }
 
 /**

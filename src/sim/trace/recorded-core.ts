@@ -6,14 +6,12 @@
 import type { WatchedCore } from '../../peer/runtime/runtime.ts';
 import type { ClaimId, Incarnation, PeerId } from '../../protocol/model/ids.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
-import type { NodeSizes } from '../../protocol/node.ts';
 import { type ReplayClock, type TimedEvent, untilGap } from './replayed-core.ts';
 import { claimsEndedBy, claimsHeldFrom } from './trace-event.ts';
 
 export class RecordedCore implements WatchedCore {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  readonly startedMs: number;
   readonly #clock: ReplayClock;
   /**
    * For each granted claim, the time of the last step that it survived. The claim was held until
@@ -25,7 +23,6 @@ export class RecordedCore implements WatchedCore {
   constructor(options: NodeOptions, events: readonly TimedEvent[], clock: ReplayClock) {
     this.peer = options.id;
     this.incarnation = options.incarnation;
-    this.startedMs = (events[0]?.now ?? 1) - 1;
     this.#clock = clock;
     const held = new Set<number>();
     let lastAt = 0;
@@ -39,10 +36,6 @@ export class RecordedCore implements WatchedCore {
       lastAt = event.at;
     }
     for (const claim of held) this.#heldUntil.set(claim, lastAt);
-  }
-
-  get sizes(): NodeSizes {
-    throw new Error("Cannot check a peer's memory use: traces do not record it");
   }
 
   /** Returns whether the claim is certainly held now, even with the maximum clock skew. */

@@ -14,7 +14,7 @@ import {
 import type { Input, Time } from '../../protocol/model/input.ts';
 import type { NodeOptions } from '../../protocol/model/options.ts';
 import type { Output } from '../../protocol/model/output.ts';
-import { Node, type NodeSizes } from '../../protocol/node.ts';
+import { Node } from '../../protocol/node.ts';
 import { claimsEndedBy, type PeerEvent } from './trace-event.ts';
 
 /** An event with its time, in milliseconds since the first event of the trace. */
@@ -36,8 +36,7 @@ export function untilGap(events: readonly TimedEvent[]): readonly TimedEvent[] {
 export class ReplayedCore implements WatchedCore {
   readonly peer: PeerId;
   readonly incarnation: Incarnation;
-  readonly startedMs: number;
-  readonly #node: Node;
+  readonly node: Node;
   readonly #clock: ReplayClock;
   readonly #events: readonly TimedEvent[];
   /** The time at which each claim ends. */
@@ -58,30 +57,20 @@ export class ReplayedCore implements WatchedCore {
     // A real process's file may be truncated, but a simulation records until the run ends.
     const isWhole = last === events.at(-1) && last?.host !== undefined;
     this.#knownUntil = isWhole ? Infinity : (last?.at ?? 0);
-    const time = this.#timeAt(clock.at);
-    this.startedMs = time.now - 1;
-    this.#node = new Node(options, time);
-  }
-
-  get sizes(): NodeSizes {
-    return this.#node.sizes;
+    this.node = new Node(options, this.#timeAt(clock.at));
   }
 
   /** Applies the next event's input to the core. */
   step(input: Input): readonly Output[] {
     this.#position += 1;
-    return this.#node.step(input, this.#timeAt(this.#clock.at));
+    return this.node.step(input, this.#timeAt(this.#clock.at));
   }
 
   /** Returns whether the claim is certainly held now, even with the maximum clock skew. */
   holds(claim: ClaimId): boolean {
     const at = this.#clock.at + this.#clock.skewMs;
     if (Math.min(this.#ends.get(claim) ?? Infinity, this.#knownUntil) < at) return false;
-    return this.#node.holds(claim, this.#timeAt(at));
-  }
-
-  validForMs(claim: ClaimId): number {
-    return this.#node.validForMs(claim, this.#timeAt(this.#clock.at));
+    return this.node.holds(claim, this.#timeAt(at));
   }
 
   /** Interpolates the process's clocks between its latest event and its next event. */

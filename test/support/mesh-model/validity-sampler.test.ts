@@ -1,7 +1,6 @@
 /** If a core holds many claims, each step checks only some, and no claim is left out. */
 
 import { expect, test } from 'vitest';
-import type { WatchedCore } from '../../../src/peer/runtime/runtime.ts';
 import type { ClaimId } from '../../../src/protocol/model/ids.ts';
 import { ValiditySampler } from './validity-sampler.ts';
 
@@ -10,9 +9,9 @@ function claimOf(id: number) {
 }
 
 function holderOf200() {
-  const core: Pick<WatchedCore, 'validForMs'> = { validForMs: () => 700 };
+  const readings = { validForMs: () => 700 };
   const held = new Set(Array.from({ length: 200 }, (_, id) => claimOf(id)));
-  const holder = { core: core as WatchedCore, held, leaseMs: 0, mesh: { leaseMs: 1_000 } };
+  const holder = { readings, held, leaseMs: 0, mesh: { leaseMs: 1_000 } };
   const looks = new ValiditySampler(holder);
   function look() {
     looks.sample();
