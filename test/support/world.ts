@@ -6,7 +6,7 @@
 import type { PeerOptions } from '../../src/peer/api/options.ts';
 import { parseFrame } from '../../src/peer/codec/frame-codec.ts';
 import { MeshPeer } from '../../src/peer/mesh-peer.ts';
-import { resolveOptions } from '../../src/peer/options/resolve-options.ts';
+import { type ResolvedOptions, resolveOptions } from '../../src/peer/options/resolve-options.ts';
 import type {
   Collector,
   Directory,
@@ -48,7 +48,7 @@ export interface Place {
   /** Whether the links of a `meshOf` mesh act as plain sockets, instead of TLS sockets. */
   readonly isPlain?: boolean;
   /** The wire versions of its peer, to act as a different release. */
-  readonly versions?: Runtime['versions'];
+  readonly versions?: ResolvedOptions['versions'];
 }
 
 export class World {
@@ -73,8 +73,6 @@ export class World {
       collector,
       lonePeers: null,
       isObservable: place.isObservable ?? false,
-      hasUniqueIds: place.hasUniqueIds,
-      ...(place.versions && { versions: place.versions }),
       ...(place.isPaced && pacing),
       monotonic: () => this.now,
       wall: () => this.wallAtZero + this.now + wallOffsetMs,
@@ -157,13 +155,22 @@ export class World {
   }
 }
 
+/** Applies the settings of a `Place` that are resolved options, which `createPeer` cannot set. */
+export function optionsAt(place: Place, options: ResolvedOptions): ResolvedOptions {
+  return {
+    ...options,
+    hasFixedIds: options.hasFixedIds && !place.hasUniqueIds,
+    versions: place.versions ?? options.versions,
+  };
+}
+
 /** Opens a peer in `world`, with logging disabled by default. */
 export async function openPeer(
   world: World,
   options: PeerOptions = {},
   place: Place = {},
 ): Promise<MeshPeer> {
-  const resolved = resolveOptions({ logger: false, ...options });
+  const resolved = optionsAt(place, resolveOptions({ logger: false, ...options }));
   return await MeshPeer.open(resolved, world.runtime(options.id ?? 'local', place));
 }
 

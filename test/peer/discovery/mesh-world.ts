@@ -6,7 +6,7 @@ import { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
 import type { Runtime } from '../../../src/peer/runtime/runtime.ts';
 import { peerId } from '../../../src/protocol/model/ids.ts';
-import { type Place, World } from '../../support/world.ts';
+import { optionsAt, type Place, World } from '../../support/world.ts';
 
 export const lease = 2_000;
 export const delay = 3_000;
@@ -58,7 +58,11 @@ export class Service {
     this.#running.set(machine, id);
     const setTimer: Runtime['setTimer'] = (ms, callback) =>
       runtime.setTimer(ms, () => this.#running.get(machine) === id && callback());
-    const peer = await MeshPeer.open(resolved, { ...runtime, setTimer, discovery });
+    const peer = await MeshPeer.open(optionsAt(place, resolved), {
+      ...runtime,
+      setTimer,
+      discovery,
+    });
     await this.world.advance(1);
     return peer.on('warning', (warning) => this.warnings.push(warning));
   }

@@ -10,15 +10,18 @@ import { urlOf } from '../../support/manual-network.ts';
 import { proposeChange } from '../../support/mesh-change.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf } from '../../support/waiting.ts';
-import { Disk, openPeer, voterOptions } from '../../support/world.ts';
+import { Disk, openPeer, optionsAt, voterOptions } from '../../support/world.ts';
 import { changingMesh, leaseMs, partsOf, propose } from '../change-world.ts';
 
 const unique = { hasUniqueIds: true };
-const optionsOfD = resolveOptions({
-  ...voterOptions('d', [...'abc']),
-  members: true,
-  logger: false,
-});
+const optionsOfD = optionsAt(
+  unique,
+  resolveOptions({
+    ...voterOptions('d', [...'abc']),
+    members: true,
+    logger: false,
+  }),
+);
 
 test('a lock stays held while all voters are replaced, and the next token is greater', async () => {
   const { world, m, n, join, replaceAll } = await changingMesh();
@@ -48,7 +51,7 @@ test('a mesh sends no STATE until its first proposal', async () => {
 
 test('peers dial a voter at its new address once the old address is gone', async () => {
   const { world, m, a } = await changingMesh();
-  const runtime = world.runtime('d', unique);
+  const runtime = world.runtime('d');
   const [old, moved] = [runtime.transport, world.network.join('moved')];
   let closeOld = async (): Promise<void> => {};
   const transport: Transport = {
@@ -129,7 +132,7 @@ test('two services that have both changed their voters do not merge', async () =
 test('a core that restarts in-process keeps its configuration (rule 12.16)', async () => {
   const { world, a, b, c, m, join } = await changingMesh();
   let aheadMs = 0;
-  const runtime = world.runtime('d', unique);
+  const runtime = world.runtime('d');
   const d = await MeshPeer.open(optionsOfD, { ...runtime, wall: () => runtime.wall() + aheadMs });
   for (const id of 'ef') await join(id);
   await world.run(propose(a, 'def'), 1);

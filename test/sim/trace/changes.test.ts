@@ -2,20 +2,20 @@
 
 import { beforeAll, expect, test } from 'vitest';
 import type { Output } from '../../../src/protocol/model/output.ts';
-import { formatTrace, readTrace, type Trace } from '../../../src/sim/index.ts';
-import { proposes } from '../../../src/sim/options/resolve-sim.ts';
+import { formatTrace, readTrace, type Scenario, type Trace } from '../../../src/sim/index.ts';
 import { urlOf } from '../../../src/sim/world/host.ts';
 import { proposeChange } from '../../support/mesh-change.ts';
+import { useProposals } from '../../support/proposing-nodes.ts';
 import { checkTrace, runSim } from '../../support/rule-checks/with-rules.ts';
 
 let trace: Trace = [];
 
 beforeAll(async () => {
-  const nodes = ['a', 'b', 'c'].map((id) => ({ id, votes: id === 'a', [proposes]: true }));
+  const nodes = ['a', 'b', 'c'].map((id) => ({ id, votes: id === 'a' }));
   const keep = (events: Trace): void => {
     trace = readTrace(formatTrace(events));
   };
-  await runSim({ nodes, peer: { lease: 1_000 }, trace: keep }, async (sim) => {
+  const scenario: Scenario = async (sim) => {
     const lock = await sim.node('c').peer.acquire('x');
     const waiting = sim.node('a').peer.acquire('x');
     await proposeChange(sim.node('a').peer, { voters: { b: urlOf('b') } });
@@ -23,7 +23,10 @@ beforeAll(async () => {
     expect(lock.held).toBe(true);
     await lock.release();
     await waiting;
-  });
+  };
+  await runSim({ nodes, peer: { lease: 1_000 }, trace: keep }, scenario, ({ world }) =>
+    useProposals(world),
+  );
 });
 
 /** The checks that fail if the outputs of one peer are changed. */

@@ -1,7 +1,6 @@
 /** One process in a mesh. An uncaught error terminates the process, which fails the run. */
 
 import type * as Lockmesh from '../../../src/peer/index.ts';
-import type { Runtime } from '../../../src/peer/runtime/runtime.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
 import { report, takeOrders } from '../../support/parent.ts';
 import { Application } from './application.ts';
@@ -36,8 +35,9 @@ takeOrders(writer, ...applications);
 
 /** `createPeer` has no option for this. */
 async function declareUniqueIds(): Promise<void> {
-  const { NodeRuntime } = await import('../../../src/peer/runtime/node-runtime.ts');
-  Object.assign(NodeRuntime.prototype, { hasUniqueIds: true } satisfies Partial<Runtime>);
+  const { MeshPeer } = await import('../../../src/peer/mesh-peer.ts');
+  const { open } = MeshPeer;
+  MeshPeer.open = (options, ...rest) => open({ ...options, hasFixedIds: false }, ...rest);
 }
 
 function shiftWallClock(offsetMs: number): void {
