@@ -2,6 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
+import { stampAt } from '../../src/protocol/model/clock.ts';
+import { claimsOf } from '../support/claims-of.ts';
+import { nodeOptions } from '../support/node-options.ts';
 import {
   claimId,
   defaultLimits,
@@ -21,10 +24,7 @@ import {
   sessionNumber,
   stamp,
   type Vote,
-} from '../../src/protocol/index.ts';
-import { stampAt } from '../../src/protocol/model/clock.ts';
-import { claimsOf } from '../support/claims-of.ts';
-import { nodeOptions } from '../support/node-options.ts';
+} from '../support/protocol.ts';
 import { acquire, at, prepareOf } from '../support/samples.ts';
 
 const options = nodeOptions({ prepareTimeoutMs: 300, quorum: 1, voters: [peerId('a')] });

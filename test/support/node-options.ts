@@ -1,12 +1,6 @@
 /** Complete core options, for tests that care about only a few of them. */
 
-import {
-  defaultLimits,
-  incarnation,
-  type Limits,
-  type NodeOptions,
-  peerId,
-} from '../../src/protocol/index.ts';
+import { defaultLimits, incarnation, type Limits, type NodeOptions, peerId } from './protocol.ts';
 
 /** Peer `a` of the voters `a`, `b` and `c`, with a lease of a second. */
 export function nodeOptions(

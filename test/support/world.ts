@@ -15,9 +15,9 @@ import type {
   Storage,
   Timer,
 } from '../../src/peer/runtime/runtime.ts';
-import type { Frame } from '../../src/protocol/index.ts';
 import { Stream } from '../../src/sim/world/random.ts';
 import { ManualNetwork, urlOf } from './manual-network.ts';
+import type { Frame } from './protocol.ts';
 
 interface PendingTimer {
   readonly at: number;

@@ -6,6 +6,7 @@
 
 import { expect, test } from 'vitest';
 import { encodeFrame, parseFrame } from '../../../src/peer/codec/frame-codec.ts';
+import { describeFrame, describeMessage } from '../../../src/sim/trace/describe.ts';
 import {
   type Frame,
   generation,
@@ -21,8 +22,7 @@ import {
   roundNumber,
   sessionNumber,
   stamp,
-} from '../../../src/protocol/index.ts';
-import { describeFrame, describeMessage } from '../../../src/sim/trace/describe.ts';
+} from '../../support/protocol.ts';
 
 const round = roundNumber(7);
 const token = stamp(1_234_567_890_123);

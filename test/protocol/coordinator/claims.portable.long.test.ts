@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nextInLine } from '../../../src/protocol/coordinator/claim-queues.ts';
-import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../../src/protocol/index.ts';
 import { conflicts } from '../../../src/protocol/model/resources.ts';
 import { claimsOf } from '../../support/claims-of.ts';
 import { nodeOptions } from '../../support/node-options.ts';
+import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../support/protocol.ts';
 import { acquire, at } from '../../support/samples.ts';
 
 function loneNode(limits = defaultLimits): Node {

@@ -3,8 +3,8 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { Table } from '../../../src/protocol/collections/table.ts';
 import { liveOf } from '../../../src/protocol/coordinator/rounds.ts';
-import { type Message, roundNumber } from '../../../src/protocol/index.ts';
 import type { Voter } from '../../../src/protocol/voter/voter.ts';
+import { type Message, roundNumber } from '../../support/protocol.ts';
 import { exclusively } from '../../support/samples.ts';
 import { now, senderOf, VoterRig } from '../voter/voter-rig.ts';
 

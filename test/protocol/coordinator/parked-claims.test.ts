@@ -1,9 +1,9 @@
 /** Tests claims whose round cannot start until a quorum has been seen (rules 5.1, 10.3). */
 
 import { expect, test } from 'vitest';
-import { Node, peerId } from '../../../src/protocol/index.ts';
 import { Groups } from '../../../src/protocol/model/groups.ts';
 import { nodeOptions } from '../../support/node-options.ts';
+import { Node, peerId } from '../../support/protocol.ts';
 import { acquire, at } from '../../support/samples.ts';
 
 const voters = ['a', 'b', 'c'].map((id) => peerId(id));

@@ -1,6 +1,7 @@
 /** Tests how a link merges and orders the messages of one turn, and when it sends heartbeats. */
 
 import { expect, test } from 'vitest';
+import { Link } from '../../../src/protocol/links/link.ts';
 import {
   type Frame,
   generation,
@@ -10,8 +11,7 @@ import {
   peerId,
   roundNumber,
   stamp,
-} from '../../../src/protocol/index.ts';
-import { Link } from '../../../src/protocol/links/link.ts';
+} from '../../support/protocol.ts';
 import { nowOf, prepareOf } from '../../support/samples.ts';
 
 const round = roundNumber(1);

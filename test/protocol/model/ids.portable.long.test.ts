@@ -9,7 +9,7 @@ import {
   peerId,
   roundId,
   roundNumber,
-} from '../../../src/protocol/index.ts';
+} from '../../support/protocol.ts';
 
 const peerIdPattern = /^[A-Za-z0-9_.-]{1,64}$/;
 const roundIdPattern = /^([A-Za-z0-9_.-]{1,64})\/([0-9a-z]{1,11})\/([0-9a-z]{1,11})$/;

@@ -1,7 +1,7 @@
 /** Tests individual voter scenarios: limits, YIELD, and the messages that a holder receives. */
 
 import { describe, expect, test } from 'vitest';
-import { type Mode, timeMs } from '../../../src/protocol/index.ts';
+import { type Mode, timeMs } from '../../support/protocol.ts';
 import { exclusively } from '../../support/samples.ts';
 import { now, VoterRig } from './voter-rig.ts';
 

@@ -1,6 +1,10 @@
 /** A single voter that has left recovery. Tests send it messages and read its replies. */
 
 import assert from 'node:assert/strict';
+import type { Entry } from '../../../src/protocol/voter/entry.ts';
+import type { Post, Sender } from '../../../src/protocol/voter/sessions.ts';
+import { Voter } from '../../../src/protocol/voter/voter.ts';
+import { nodeOptions } from '../../support/node-options.ts';
 import {
   incarnation,
   type Limits,
@@ -10,11 +14,7 @@ import {
   stamp,
   type TimeMs,
   timeMs,
-} from '../../../src/protocol/index.ts';
-import type { Entry } from '../../../src/protocol/voter/entry.ts';
-import type { Post, Sender } from '../../../src/protocol/voter/sessions.ts';
-import { Voter } from '../../../src/protocol/voter/voter.ts';
-import { nodeOptions } from '../../support/node-options.ts';
+} from '../../support/protocol.ts';
 import { prepareOf, type Terms } from '../../support/samples.ts';
 
 export type Said = Parameters<Post>[1];

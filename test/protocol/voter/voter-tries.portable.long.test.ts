@@ -2,7 +2,6 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Resource } from '../../../src/protocol/index.ts';
 import { conflicts, downgradeToShared } from '../../../src/protocol/model/resources.ts';
 import {
   type Entry,
@@ -11,6 +10,7 @@ import {
   sortedByPosition,
   wasSent,
 } from '../../../src/protocol/voter/entry.ts';
+import type { Resource } from '../../support/protocol.ts';
 import { exclusively, type Terms } from '../../support/samples.ts';
 import { type Said, VoterRig } from './voter-rig.ts';
 

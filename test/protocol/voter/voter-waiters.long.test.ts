@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Resource } from '../../../src/protocol/index.ts';
+import type { Resource } from '../../support/protocol.ts';
 import { now, senderOf, VoterRig } from './voter-rig.ts';
 
 /** A voter with a queue for one name. */

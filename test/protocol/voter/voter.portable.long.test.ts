@@ -3,6 +3,9 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { notice, wasSent } from '../../../src/protocol/voter/entry.ts';
+import { Voter } from '../../../src/protocol/voter/voter.ts';
+import { nodeOptions } from '../../support/node-options.ts';
 import {
   generation,
   type Message,
@@ -12,10 +15,7 @@ import {
   stamp,
   timeMs,
   type Vote,
-} from '../../../src/protocol/index.ts';
-import { notice, wasSent } from '../../../src/protocol/voter/entry.ts';
-import { Voter } from '../../../src/protocol/voter/voter.ts';
-import { nodeOptions } from '../../support/node-options.ts';
+} from '../../support/protocol.ts';
 import { exclusively, prepareOf } from '../../support/samples.ts';
 import { type NaiveEntry, type NaiveVote, NaiveVoter } from './naive-voter.ts';
 import { now, senderOf } from './voter-rig.ts';

@@ -1,6 +1,7 @@
 /** Generates arbitrary valid frames for property tests. */
 
 import * as fc from 'fast-check';
+import { isExclusive, isName, isValue, namesMax } from '../../../src/protocol/model/resources.ts';
 import {
   type Frame,
   generation,
@@ -19,8 +20,7 @@ import {
   type StoredRecord,
   sessionNumber,
   stamp,
-} from '../../../src/protocol/index.ts';
-import { isExclusive, isName, isValue, namesMax } from '../../../src/protocol/model/resources.ts';
+} from '../../support/protocol.ts';
 
 const anyCount = fc.maxSafeNat();
 const fromOne = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });

@@ -5,7 +5,7 @@ import { Unpackr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
 import { decode, encode } from '../../../src/peer/codec/codec.ts';
 import { encodeFrame, parseFrame } from '../../../src/peer/codec/frame-codec.ts';
-import { type Frame, leaseTimeMs, stamp } from '../../../src/protocol/index.ts';
+import { type Frame, leaseTimeMs, stamp } from '../../support/protocol.ts';
 import { exclusively, prepareOf } from '../../support/samples.ts';
 import { anyFrame } from './arbitrary-frames.ts';
 

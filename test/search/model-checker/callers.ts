@@ -1,7 +1,7 @@
 /** Tracks the callers' view of their claims, and checks the guarantees whenever it changes. */
 
-import type { Resource } from '../../../src/protocol/index.ts';
 import { conflicts, downgradeToShared } from '../../../src/protocol/model/resources.ts';
+import type { Resource } from '../../support/protocol.ts';
 import { Numbering } from './numbering.ts';
 import type { Scope } from './scope.ts';
 import type { State } from './state.ts';

@@ -7,7 +7,7 @@
  * separate action.
  */
 
-import type { Input } from '../../../src/protocol/index.ts';
+import type { Input } from '../../support/protocol.ts';
 import type { Cores } from './cores.ts';
 import { Numbering } from './numbering.ts';
 import type { State } from './state.ts';
