@@ -118,15 +118,15 @@ function counted(ready?: Promise<void>) {
   return work;
 }
 
-/** The kinds of callback that hold a lock. Each resolves with the outcome of `act`. */
+/** The kinds of callback that hold a lock. Each resolves with the outcome of `action`. */
 const holders = {
-  'a job': (peer, act) => peer.schedule('outer', yearly, act).run(),
-  'a worker': (peer, act) =>
+  'a job': (peer, action) => peer.schedule('outer', yearly, action).run(),
+  'a worker': (peer, action) =>
     new Promise((resolve, reject) => {
-      const work = () => act().then(resolve, reject).then(worker.stop);
+      const work = () => action().then(resolve, reject).then(worker.stop);
       const worker = peer.singleton('outer', work, { per: 'always' });
     }),
-  'a lock': (peer, act) => peer.withLock('outer', act),
+  'a lock': (peer, action) => peer.withLock('outer', action),
 };
 
 async function expectNothingLeft(world, peer) {
@@ -241,9 +241,9 @@ describe('the calls that wait without a lock', () => {
 
   test('ready() and query() work inside a job', async () => {
     const { world, a } = await meshOfThree();
-    const act = () => a.ready().then(() => a.query({ scope: 'mesh' }));
-    await world.run(holders['a lock'](a, act));
-    await world.run(holders['a job'](a, act));
+    const action = () => a.ready().then(() => a.query({ scope: 'mesh' }));
+    await world.run(holders['a lock'](a, action));
+    await world.run(holders['a job'](a, action));
   });
 
   test('ready() obeys its signal, and a drain ends it without an unhandled rejection', async () => {

@@ -89,7 +89,7 @@ export class Child<Orders extends Methods<Orders>, News = never> extends Channel
     });
   }
 
-  tell<O extends keyof Orders & string>(
+  dispatch<O extends keyof Orders & string>(
     order: O,
     ...args: Parameters<Orders[O]>
   ): Promise<Awaited<ReturnType<Orders[O]>>> {

@@ -30,15 +30,15 @@ export function waitFor(peer: Peer, name: string): void {
   peer.acquire(name).catch(() => {});
 }
 
-/** Returns the unhandled rejections that occur while `act` runs. */
-export async function unhandledDuring(act: () => Promise<void>): Promise<readonly unknown[]> {
+/** Returns the unhandled rejections that occur while `action` runs. */
+export async function unhandledDuring(action: () => Promise<void>): Promise<readonly unknown[]> {
   const seen: unknown[] = [];
   const note = (error: unknown): void => void seen.push(error);
   // Replace the test runner's listeners, which would report each rejection as a failure.
   const others = process.listeners('unhandledRejection');
   process.removeAllListeners('unhandledRejection').on('unhandledRejection', note);
   try {
-    await act();
+    await action();
     await new Promise((resolve) => setImmediate(resolve));
   } finally {
     process.removeAllListeners('unhandledRejection');

@@ -71,7 +71,7 @@ export class World {
       runDirectory: place.runDirectory,
       watcher,
       collector,
-      lonePeers: null,
+      standalonePeers: null,
       isObservable: place.isObservable ?? false,
       ...(place.isPaced && pacing),
       monotonic: () => this.now,

@@ -12,21 +12,21 @@
 
 import { oldProcessMsMax } from '../options/limits.ts';
 
-export interface SuccessionEvents {
+export interface IdTakeoverEvents {
   onWait(): void;
   /** A voter no longer receives messages from the old process. Called once. */
   onSucceeded(): void;
 }
 
-export class Succession {
+export class IdTakeover {
   /** Earliest time for the next dial, on the monotonic clock. */
   dialsFromMs: number = Number.NEGATIVE_INFINITY;
   readonly #endsAtMs: number;
   readonly #pauseMs: number;
-  readonly #events: SuccessionEvents;
+  readonly #events: IdTakeoverEvents;
   #state: 'starting' | 'waiting' | 'succeeded' | 'linked' = 'starting';
 
-  constructor(nowMs: number, leaseMs: number, events: SuccessionEvents) {
+  constructor(nowMs: number, leaseMs: number, events: IdTakeoverEvents) {
     // Dial rarely, because a dial displaces the old process if its link happens to be down.
     this.#pauseMs = Math.min(1_000, leaseMs / 4);
     this.#endsAtMs = nowMs + oldProcessMsMax;

@@ -91,7 +91,7 @@ export class Inbound {
       this.#events.onLinked(connection, step);
     } else if (step.state === 'refused') {
       client.refused = true;
-      connection.close(step.objection.code);
+      connection.close(step.refusal.code);
       this.#events.onRefused(connection, step);
     }
   }

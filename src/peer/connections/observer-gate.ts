@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from '../../protocol/model/ids.ts';
-import type { Objection } from '../handshake/handshake-messages.ts';
+import type { Refusal } from '../handshake/handshake-messages.ts';
 import type { Connection } from '../runtime/transport.ts';
 
 /** The service that responds to observers. Its methods never throw. */
@@ -20,7 +20,7 @@ export const observerMark = 0xc1;
 
 const observersMax = 16;
 
-export const tooManyObservers: Objection = {
+export const tooManyObservers: Refusal = {
   code: 'crowded',
   detail: `${observersMax} observers are already connected. Close one of them`,
   newest: null,

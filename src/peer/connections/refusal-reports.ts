@@ -9,7 +9,7 @@ import type { RefusalCode } from '../handshake/handshake-messages.ts';
 import type { Cause } from '../runtime/cause.ts';
 import { RateLimit } from '../runtime/rate-limit.ts';
 
-export interface Refusal {
+export interface RefusedConnection {
   readonly code: RefusalCode | 'tls';
   /** A sentence for the log. */
   readonly detail: string;
@@ -24,7 +24,7 @@ export interface Refusal {
   readonly suppressed: number;
 }
 
-type ReportedRefusal = Omit<Refusal, 'suppressed'> & { readonly authenticated: boolean };
+type ReportedRefusal = Omit<RefusedConnection, 'suppressed'> & { readonly authenticated: boolean };
 
 export const intervalMs = 60_000;
 

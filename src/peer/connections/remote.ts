@@ -219,8 +219,8 @@ export class Remote {
   }
 
   /** Records that a dial ended because one side refused the other. */
-  refused({ objection, byUs }: Refused, cause: Cause, nowMs: number): void {
-    const { code } = objection;
+  refused({ refusal, byUs }: Refused, cause: Cause, nowMs: number): void {
+    const { code } = refusal;
     const who = byUs ? 'this peer refused it' : 'it refused this peer';
     this.ended(redialReasonOf(code, byUs), cause, nowMs);
     if (code !== 'crossing') this.#lastError = `${who} (${code}): ${cause.detail}`;

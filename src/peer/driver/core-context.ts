@@ -9,7 +9,7 @@ import type { Port } from '../connections/port.ts';
 import type { Emitter } from '../events/emitter.ts';
 import type { Journal } from '../events/journal.ts';
 import type { Log } from '../events/log.ts';
-import type { Warner } from '../events/warnings.ts';
+import type { Warnings } from '../events/warnings.ts';
 import type { CurrentMesh } from '../options/current-mesh.ts';
 import type { ResolvedOptions } from '../options/resolve-options.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -26,7 +26,7 @@ export interface SharedContext {
   readonly port: Port;
   readonly log: Log;
   readonly emitter: Emitter;
-  readonly warner: Warner;
+  readonly warnings: Warnings;
   readonly journal: Journal;
   readonly lifecycle: Readonly<Lifecycle>;
 }

@@ -21,11 +21,11 @@ export class Lifecycle {
     return this.state === 'draining' && this.drainMs === 0;
   }
 
-  /** @param act the start of the message, such as `Cannot query` */
-  closedError(act: string): PeerClosedError {
+  /** @param operation the start of the message, such as `Cannot query` */
+  closedError(operation: string): PeerClosedError {
     const cause = this.failure;
-    if (cause === undefined) return new PeerClosedError(`${act}: the peer was closed`);
-    const message = `${act}: the peer closed because of a fatal error. See error.cause`;
+    if (cause === undefined) return new PeerClosedError(`${operation}: the peer was closed`);
+    const message = `${operation}: the peer closed because of a fatal error. See error.cause`;
     return new PeerClosedError(message, { cause });
   }
 }

@@ -4,6 +4,6 @@ import type { SharedContext } from './core-context.ts';
 import type { DriverSupervisor } from './driver-supervisor.ts';
 
 export interface PeerContext extends SharedContext {
-  /** Never cache `core.driver`, because a restart replaces it, even during `tell`. */
+  /** Never cache `core.driver`, because a restart replaces it, even during `dispatch`. */
   readonly core: DriverSupervisor;
 }

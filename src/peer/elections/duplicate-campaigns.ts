@@ -4,7 +4,7 @@
  */
 
 import { describeNames } from '../api/words.ts';
-import type { Warner } from '../events/warnings.ts';
+import type { Warnings } from '../events/warnings.ts';
 import type { CampaignKind } from './term.ts';
 
 /**
@@ -14,12 +14,12 @@ import type { CampaignKind } from './term.ts';
 const warningsMax = 100;
 
 export class DuplicateCampaigns {
-  readonly #warner: Warner;
+  readonly #warnings: Warnings;
   readonly #byName = new Map<string, { count: number }>();
   readonly #warned = new Set<string>();
 
-  constructor(warner: Warner) {
-    this.#warner = warner;
+  constructor(warnings: Warnings) {
+    this.#warnings = warnings;
   }
 
   /** Counts a campaign until `stopped` aborts. */
@@ -38,7 +38,7 @@ export class DuplicateCampaigns {
         `The ${kind} ${describeNames([name])} is waiting because this peer already has a ` +
         'singleton or election with the same name. This can happen after a hot reload. Either ' +
         'restart the process, or call stop() on the old singleton or close() on the old election.';
-      this.#warner.warn({ type: 'same-name', message });
+      this.#warnings.warn({ type: 'same-name', message });
     });
   }
 }

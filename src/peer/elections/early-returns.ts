@@ -21,11 +21,11 @@ const warnAtCount = 3;
 const namesMax = 1_000;
 
 export class EarlyReturns {
-  readonly #context: Pick<PeerContext, 'runtime' | 'warner'>;
+  readonly #context: Pick<PeerContext, 'runtime' | 'warnings'>;
   readonly #streaks = new Table<string, { readonly count: number; readonly lastAt: number }>();
   readonly #warned = new Set<string>();
 
-  constructor(context: Pick<PeerContext, 'runtime' | 'warner'>) {
+  constructor(context: Pick<PeerContext, 'runtime' | 'warnings'>) {
     this.#context = context;
   }
 
@@ -52,6 +52,6 @@ export class EarlyReturns {
       'signal aborts. If the function starts a client, wait for the signal to abort, and then ' +
       'stop the client before you return. For periodic work, use peer.schedule().';
     const job = kind === 'singleton' && { job: name };
-    this.#context.warner.warn({ type: 'early-return', message, ...job });
+    this.#context.warnings.warn({ type: 'early-return', message, ...job });
   }
 }

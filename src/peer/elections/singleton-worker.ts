@@ -68,7 +68,7 @@ export class SingletonWorker implements RunningSingleton {
   }
 
   async #run({ record, work }: Worker): Promise<void> {
-    const { options, runtime, warner } = this.#context;
+    const { options, runtime, warnings } = this.#context;
     let startedAt = 0;
     const timed: LeaderCallback<unknown> = (term) => {
       const { signal, token } = term;
@@ -85,7 +85,7 @@ export class SingletonWorker implements RunningSingleton {
         const tookMs = Math.floor(runtime.monotonic() - startedAt);
         if (outcome.state === 'threw') {
           this.#failures++;
-          warner.warn(singletonWarning(this.name, outcome.error));
+          warnings.warn(singletonWarning(this.name, outcome.error));
         } else this.#lastRun &&= { ...this.#lastRun, tookMs };
         attempts = tookMs >= restartBackoff.maxMs ? 1 : attempts + 1;
         await this.#campaign.pause(restartBackoff, attempts);

@@ -42,12 +42,12 @@ export class Emitter {
     else this.#queued.push(emitNow);
   }
 
-  /** Queues events while `act` runs, and emits them immediately afterward. */
-  defer(act: () => void): void {
-    if (this.#queued !== null) return act();
+  /** Queues events while `action` runs, and emits them immediately afterward. */
+  defer(action: () => void): void {
+    if (this.#queued !== null) return action();
     this.#queued = [];
     try {
-      act();
+      action();
     } finally {
       this.open();
     }

@@ -32,14 +32,14 @@ export function describeMissing({ hasMembers, needed, voters, whose = '' }: Miss
   if (soon.length > 0 && available >= needed) {
     const waitMs = Math.max(...soon.map(({ votesInMs }) => votesInMs ?? 0));
     const who = describeList(soon.map(({ id }) => id));
-    const act = `${who} will start voting in ${describeMs(waitMs)}`;
+    const what = `${who} will start voting in ${describeMs(waitMs)}`;
     const andCheck = missing.length > 0 ? `. ${check}` : '';
-    if (hasMembers) return `${act}. ${becauseOfMembers}${andCheck}`;
+    if (hasMembers) return `${what}. ${becauseOfMembers}${andCheck}`;
     const cause =
       missing.length === 0
         ? 'voters wait for one lease period after they start'
         : `${describeList(missing)} ${missing.length === 1 ? 'is' : 'are'} missing`;
-    return `${act}. The delay occurs because ${cause}`;
+    return `${what}. The delay occurs because ${cause}`;
   }
   if (available >= needed) return check;
   const of = `${voters.length} voters${whose && ` ${whose}`}`;

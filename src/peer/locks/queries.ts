@@ -70,7 +70,7 @@ export class Queries {
   /** Resubmits the pending queries to the new core. */
   onRestarted(): void {
     for (const [id, { name }] of [...this.#pendingById]) {
-      this.#context.core.driver.tell({ type: 'look', look: id, name });
+      this.#context.core.driver.dispatch({ type: 'look', look: id, name });
     }
   }
 
@@ -98,7 +98,7 @@ export class Queries {
     const pending: PendingQuery = { name, callers, next: new Waiters() };
     this.#pending.set(name, pending);
     this.#pendingById.set(id, pending);
-    this.#context.core.driver.tell({ type: 'look', look: id, name });
+    this.#context.core.driver.dispatch({ type: 'look', look: id, name });
   }
 
   #local(onlyName: string | null): LocksSnapshot {
@@ -162,10 +162,10 @@ function queryOptionsOf(options: unknown): {
   readonly name: string | null;
   readonly scope: QueryScope | undefined;
 } {
-  const { name, scope } = optionsOf(options, act, ['name', 'scope']);
+  const { name, scope } = optionsOf(options, operation, ['name', 'scope']);
   if (scope !== undefined && scope !== 'local' && scope !== 'mesh')
-    return throwInvalid(act, `the "scope" option must be 'local' or 'mesh'`, scope);
-  return { name: name === undefined ? null : nameOf(name, { ...lockName, act }), scope };
+    return throwInvalid(operation, `the "scope" option must be 'local' or 'mesh'`, scope);
+  return { name: name === undefined ? null : nameOf(name, { ...lockName, operation }), scope };
 }
 
-const act = 'query';
+const operation = 'query';

@@ -21,7 +21,7 @@ export function watchUnreleased(calls: Calls, collector: Collector): Timer {
   const warnOf = (id: ClaimId, where: string | null) => (): void => {
     const grant = held.get(id);
     if (grant?.needsCallerRelease !== true) return;
-    context.warner.warnThrottled(unreleasedWarning(grant.names, where), where ?? '');
+    context.warnings.warnThrottled(unreleasedWarning(grant.names, where), where ?? '');
     calls.recordsCallSites = true;
   };
   /** Drops all of this peer's strong references to the caller's lock object. */

@@ -18,21 +18,21 @@ export type RawOptions = Readonly<Record<string, unknown>>;
 /** The size limit for one kind of name, and the wording of its errors. */
 export interface NameKind {
   /** The action, which follows `Cannot` in an error message. */
-  readonly act: string;
+  readonly operation: string;
   readonly what: string;
   /** Maximum length in UTF-8 bytes. */
   readonly bytesMax: number;
 }
 
 export const lockName: NameKind = Object.freeze({
-  act: 'acquire',
+  operation: 'acquire',
   what: 'a name',
   bytesMax: nameBytesMax,
 });
 
 /** The valid keys for one kind of object, and the wording of its errors. */
 export interface RecordKind {
-  readonly act: string;
+  readonly operation: string;
   /** @default 'options' */
   readonly what?: string;
   readonly known: readonly string[];
@@ -49,37 +49,41 @@ const plainMax = 128;
 export const byteOrderMark = '\uFEFF';
 
 /** @throws `TypeError` always */
-export function throwInvalid(act: string, what: string, received: unknown): never {
-  throw new TypeError(`Cannot ${act}: ${what}, received ${describeValue(received)}`);
+export function throwInvalid(operation: string, what: string, received: unknown): never {
+  throw new TypeError(`Cannot ${operation}: ${what}, received ${describeValue(received)}`);
 }
 
-export function nameOf(name: unknown, { act, what, bytesMax }: NameKind = lockName): string {
-  if (typeof name !== 'string') return throwInvalid(act, `${what} must be a string`, name);
+export function nameOf(name: unknown, { operation, what, bytesMax }: NameKind = lockName): string {
+  if (typeof name !== 'string') return throwInvalid(operation, `${what} must be a string`, name);
   if (isPlain(name)) return name;
   const bytes = Buffer.byteLength(name);
   if (bytes < 1 || bytes > bytesMax) {
-    return throwInvalid(act, `${what} must be 1 to ${bytesMax} bytes in UTF-8`, bytes);
+    return throwInvalid(operation, `${what} must be 1 to ${bytesMax} bytes in UTF-8`, bytes);
   }
   if (!name.isWellFormed())
-    return throwInvalid(act, `${what} must not contain lone surrogates`, name);
+    return throwInvalid(operation, `${what} must not contain lone surrogates`, name);
   if (!name.startsWith(byteOrderMark)) return name;
-  return throwInvalid(act, `${what} must not begin with a byte order mark`, name);
+  return throwInvalid(operation, `${what} must not begin with a byte order mark`, name);
 }
 
 /** Like `recordOf`, but the options may be absent. */
-export function optionsOf(options: unknown, act: string, known: readonly string[]): RawOptions {
-  return options === undefined ? none : recordOf(options, { act, known });
+export function optionsOf(
+  options: unknown,
+  operation: string,
+  known: readonly string[],
+): RawOptions {
+  return options === undefined ? none : recordOf(options, { operation, known });
 }
 
 /** Requires an object without unknown keys. */
 export function recordOf(value: unknown, kind: RecordKind): RawOptions {
-  const { act, known, what = 'options' } = kind;
-  if (!isRecord(value)) return throwInvalid(act, `${what} must be an object`, value);
+  const { operation, known, what = 'options' } = kind;
+  if (!isRecord(value)) return throwInvalid(operation, `${what} must be an object`, value);
   for (const name of Object.keys(value)) if (!known.includes(name)) throwUnknownKey(name, kind);
   return value;
 }
 
-function throwUnknownKey(name: string, { act, known, options, what }: RecordKind): never {
+function throwUnknownKey(name: string, { operation, known, options, what }: RecordKind): never {
   const meant = suggestOption(name, known);
   const hint = options?.includes(name) ? ' Move it to the options argument.' : meant;
   const shown = describeValue(name);
@@ -87,7 +91,7 @@ function throwUnknownKey(name: string, { act, known, options, what }: RecordKind
     what === undefined
       ? `unknown option ${shown}.${hint} Valid options`
       : `unknown property ${shown} in ${what}.${hint} Valid properties`;
-  throw new TypeError(`Cannot ${act}: ${fault}: ${known.join(', ')}`);
+  throw new TypeError(`Cannot ${operation}: ${fault}: ${known.join(', ')}`);
 }
 
 /** Patterns for the names that other lock libraries give to our options. */
@@ -107,14 +111,15 @@ export function suggestOption(name: string, known: readonly string[]): string {
   return meant === undefined ? '' : ` Did you mean ${meant}?`;
 }
 
-export function requireWork(work: unknown, act: string): void {
-  if (typeof work !== 'function') throwInvalid(act, 'the "work" argument must be a function', work);
+export function requireWork(work: unknown, operation: string): void {
+  if (typeof work !== 'function')
+    throwInvalid(operation, 'the "work" argument must be a function', work);
 }
 
-export function flagOf(flag: unknown, option: string, act: string): boolean {
+export function flagOf(flag: unknown, option: string, operation: string): boolean {
   return typeof flag === 'boolean'
     ? flag
-    : throwInvalid(act, `the "${option}" option must be true or false`, flag);
+    : throwInvalid(operation, `the "${option}" option must be true or false`, flag);
 }
 
 /** Returns whether `value` is a valid duration. `Infinity` is valid, but `NaN` is not. */
@@ -122,20 +127,24 @@ export function isMs(value: unknown): value is number {
   return typeof value === 'number' && value >= 0;
 }
 
-export function msOf(ms: unknown, option: string, act: string): number {
+export function msOf(ms: unknown, option: string, operation: string): number {
   return isMs(ms)
     ? ms
-    : throwInvalid(act, `the "${option}" option must be a non-negative number of milliseconds`, ms);
+    : throwInvalid(
+        operation,
+        `the "${option}" option must be a non-negative number of milliseconds`,
+        ms,
+      );
 }
 
-export function signalOf(signal: unknown, act: string): AbortSignal | undefined {
+export function signalOf(signal: unknown, operation: string): AbortSignal | undefined {
   if (signal === undefined || isAbortSignal(signal)) return signal;
-  return throwInvalid(act, 'the "signal" option must be an AbortSignal', signal);
+  return throwInvalid(operation, 'the "signal" option must be an AbortSignal', signal);
 }
 
 /** Returns the signal from an options object in which `signal` is the only valid key. */
-export function signalIn(options: unknown, act: string): AbortSignal | undefined {
-  return signalOf(optionsOf(options, act, ['signal']).signal, act);
+export function signalIn(options: unknown, operation: string): AbortSignal | undefined {
+  return signalOf(optionsOf(options, operation, ['signal']).signal, operation);
 }
 
 /** Uses duck typing, because test runners and bundlers have their own globals. */

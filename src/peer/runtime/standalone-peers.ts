@@ -8,7 +8,7 @@
 
 import { BroadcastChannel, threadId } from 'node:worker_threads';
 import { isRecord } from '../codec/shapes.ts';
-import type { LonePeers } from './runtime.ts';
+import type { StandalonePeers } from './runtime.ts';
 
 const channelName = 'lockmesh: peers without voters';
 
@@ -24,7 +24,7 @@ interface ChannelMessage {
   readonly thread: number;
 }
 
-export const lonePeers: LonePeers = {
+export const standalonePeers: StandalonePeers = {
   join: (mesh, onOther) => {
     const at = now();
     const channel = new BroadcastChannel(channelName);

@@ -4,7 +4,7 @@
  */
 
 import { describeExpiry } from '../api/certificate-text.ts';
-import type { Warner } from '../events/warnings.ts';
+import type { Warnings } from '../events/warnings.ts';
 import { isoOf } from '../runtime/iso-time.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
 import type { OwnCertificate } from '../runtime/transport.ts';
@@ -35,7 +35,7 @@ export function expiringCertificateOf(runtime: Runtime): OwnCertificate | undefi
 }
 
 /** Warns of each expiring certificate once a day, and again as soon as it has expired. */
-export function watchCertificates(runtime: Runtime, warner: Warner): Timer | undefined {
+export function watchCertificates(runtime: Runtime, warnings: Warnings): Timer | undefined {
   if (runtime.transport.certificates === undefined) return undefined;
   let last = { message: '', at: 0 };
   const check = (): void => {
@@ -49,7 +49,7 @@ export function watchCertificates(runtime: Runtime, warner: Warner): Timer | und
     const message = `${what} ${why} ${mend}`;
     if (message === last.message && runtime.monotonic() - last.at < dayMs) return;
     last = { message, at: runtime.monotonic() };
-    warner.warn({ type: 'certificate-expiry', message });
+    warnings.warn({ type: 'certificate-expiry', message });
   };
   check();
   return runtime.collector?.repeat(checkIntervalMs, check);

@@ -163,14 +163,14 @@ export class Readiness {
   }
 
   #warn(): void {
-    const { mesh, options, runtime, warner } = this.#context;
+    const { mesh, options, runtime, warnings } = this.#context;
     const { quorum } = mesh.options;
     this.#warnedAtMs = runtime.monotonic();
     const isFirst = !this.#wasReady && !this.#awaitsServer;
     // Suggest per-voter fixes only with fixed voters, and only if the cause has no fix of its own.
     const hasOwnFix = options.discovery !== null || this.#causes.whyNoMesh() !== null;
     const voters = hasOwnFix ? [] : this.#causes.voters();
-    warner.warn(noQuorumWarning({ why: this.#whyNot(), voters, quorum, isFirst }));
+    warnings.warn(noQuorumWarning({ why: this.#whyNot(), voters, quorum, isFirst }));
   }
 
   /** Whether the shared HTTP server is not listening yet. */

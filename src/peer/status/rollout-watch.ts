@@ -99,13 +99,13 @@ export class RolloutWatch {
   }
 
   #startReminder({ blocking }: RolloutStatus): Reminder {
-    const { runtime, warner } = this.#context;
+    const { runtime, warnings } = this.#context;
     return new Reminder(runtime, [warnAfterMs[blocking ? 'blocking' : 'other']], (lastedMs) => {
       const status = this.status();
       // The wait may have ended since the last poll.
       if (status?.blocking !== blocking) return;
       const message = `${status.message} This peer has been waiting for ${describeMs(lastedMs)}.`;
-      warner.warn({ type: 'mesh-options', message });
+      warnings.warn({ type: 'mesh-options', message });
     });
   }
 }

@@ -35,7 +35,7 @@ export interface Member {
   readonly note: Note;
 }
 
-export interface Electorate {
+export interface Candidates {
   readonly self: PeerId;
   /** Whether this peer is listed. */
   readonly isListed: boolean;
@@ -53,13 +53,13 @@ type Chosen = Voter | Member;
 const manyVoters = 3;
 
 /** Returns the configuration that this voter should propose, or `null` if there is none. */
-export function chooseTarget(electorate: Electorate): MeshOptions | null {
-  const { configuration, self, voters } = electorate;
+export function chooseTarget(candidates: Candidates): MeshOptions | null {
+  const { configuration, self, voters } = candidates;
   // Only the first linked voter proposes, so that ballots seldom compete (rule 13.10).
   if (voters.find(({ link }) => link === 'up')?.id !== self) return null;
-  const open = chooseVoters(electorate, 'open');
+  const open = chooseVoters(candidates, 'open');
   // Fall back to a draining peer, because its locks still need a voter (rule 13.12).
-  const chosen = open.length > 0 ? open : chooseVoters(electorate, 'draining');
+  const chosen = open.length > 0 ? open : chooseVoters(candidates, 'draining');
   if (chosen.length === 0) return null;
   const desired = majorityOptions(chosen) ?? configuration;
   const hasMoved = voters.some((voter) => voter.hasMoved);
@@ -75,19 +75,19 @@ export function chooseTarget(electorate: Electorate): MeshOptions | null {
  * unproven or unreachable member counts as a candidate too, because it may qualify soon. Readiness
  * does not wait for a member to be listed, because a batch program is never listed.
  */
-export function isSettled(electorate: Electorate): boolean {
-  const { members, voters } = electorate;
-  if (!isSame(chooseVoters(electorate, 'open'), voters)) return false;
+export function isSettled(candidates: Candidates): boolean {
+  const { members, voters } = candidates;
+  if (!isSame(chooseVoters(candidates, 'open'), voters)) return false;
   const spare = members.filter((it) => isCandidate(it.note, 'open') && !isUnprovenCommand(it));
   const isComplete =
     voters.length >= manyVoters ||
     voters.length + spare.length < manyVoters ||
-    awaitsListing(electorate, chooseUpTo(manyVoters, electorate, 'open'));
+    awaitsListing(candidates, chooseUpTo(manyVoters, candidates, 'open'));
   return isComplete && voters.every(({ link, note }) => link === 'up' && note?.phase === 'open');
 }
 
 /** Returns whether one zone contains a quorum of the voters, and no member is in an unused zone. */
-export function dependsOnOneZone({ members, voters }: Electorate): boolean {
+export function dependsOnOneZone({ members, voters }: Candidates): boolean {
   const isCrowded = voters.some((voter) => sharesZone(voter, voters));
   return isCrowded && members.every((member) => sharesZone(member, voters));
 }
@@ -96,7 +96,7 @@ export function dependsOnOneZone({ members, voters }: Electorate): boolean {
  * Returns whether exactly two instances can vote, so that only one of them does. `lockmesh run`
  * commands do not count, because they come and go.
  */
-export function hasTwoCandidates({ members, voters }: Electorate): boolean {
+export function hasTwoCandidates({ members, voters }: Candidates): boolean {
   const peers = [...voters.filter(({ link }) => link !== 'gone'), ...members];
   const instances = peers.filter(({ note }) => {
     return note === null || (isCandidate(note, 'open') && !note.isCommand);
@@ -104,9 +104,9 @@ export function hasTwoCandidates({ members, voters }: Electorate): boolean {
   return instances.length === 2;
 }
 
-function chooseVoters(electorate: Electorate, phase: Note['phase']): readonly Chosen[] {
-  const chosen = chooseUpTo(phase === 'open' ? manyVoters : 1, electorate, phase);
-  return awaitsListing(electorate, chosen) ? chooseUpTo(1, electorate, phase) : chosen;
+function chooseVoters(candidates: Candidates, phase: Note['phase']): readonly Chosen[] {
+  const chosen = chooseUpTo(phase === 'open' ? manyVoters : 1, candidates, phase);
+  return awaitsListing(candidates, chosen) ? chooseUpTo(1, candidates, phase) : chosen;
 }
 
 /**
@@ -116,8 +116,8 @@ function chooseVoters(electorate: Electorate, phase: Note['phase']): readonly Ch
  * A peer that has already been one of three voters counts as listed. A rolling update can shrink
  * the mesh briefly, and if it did not regrow, its only voter could be killed or have to resign.
  */
-function awaitsListing(electorate: Electorate, chosen: readonly Chosen[]): boolean {
-  const { isListed, members, voters, wasVoter } = electorate;
+function awaitsListing(candidates: Candidates, chosen: readonly Chosen[]): boolean {
+  const { isListed, members, voters, wasVoter } = candidates;
   if (chosen.length <= voters.length) return false;
   const unlisted = members.filter((it) => chosen.includes(it) && !it.isListed && !it.wasVoter);
   return (!isListed && !wasVoter) || unlisted.length > 1;
@@ -125,7 +125,7 @@ function awaitsListing(electorate: Electorate, chosen: readonly Chosen[]): boole
 
 function chooseUpTo(
   sizeMax: number,
-  { members, voters }: Electorate,
+  { members, voters }: Candidates,
   phase: Note['phase'],
 ): readonly Chosen[] {
   const staying = voters.filter(({ link, note }) => {

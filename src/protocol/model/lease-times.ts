@@ -9,8 +9,8 @@ type Lease = Pick<MeshOptions, 'leaseMs' | 'maxClockDrift'>;
 const timerSlackMsMax = 50;
 
 /**
- * Returns how long a vote counts after the echoed stamp: one lease period, minus margins for clock
- * drift, an undetected suspension, and a delay of the timer that reports the loss (rule 6.4).
+ * Returns how long a vote counts after the echoed timestamp: one lease period, minus margins for
+ * clock drift, an undetected suspension, and a delay of the timer that reports the loss (rule 6.4).
  */
 export function voteValidityMs({ leaseMs, maxClockDrift }: Lease): number {
   const timerSlackMs = Math.min(timerSlackMsMax, leaseMs / 20);
@@ -18,9 +18,9 @@ export function voteValidityMs({ leaseMs, maxClockDrift }: Lease): number {
 }
 
 /**
- * Returns how long a vote is fresh after the echoed stamp (rule 5.10). This is less than half of
- * `voteValidityMs`, so a new holder's votes outlast the fresh votes of any competing round. Peers
- * of all releases rely on each other to use this same formula.
+ * Returns how long a vote is fresh after the echoed timestamp (rule 5.10). This is less than half
+ * of `voteValidityMs`, so a new holder's votes outlast the fresh votes of any competing round.
+ * Peers of all releases rely on each other to use this same formula.
  */
 export function freshMs(lease: Lease): number {
   return Math.floor(0.4 * voteValidityMs(lease));

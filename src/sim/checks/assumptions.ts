@@ -20,7 +20,7 @@ export class Assumptions {
   constructor(mesh: PlanMesh, steps: readonly FaultStep[], maxClockDrift: number) {
     this.#maxClockDrift = maxClockDrift;
     this.#mesh = mesh;
-    this.#faults = steps.map(({ act }) => act);
+    this.#faults = steps.map(({ fault }) => fault);
   }
 
   /** Whether locks must be exclusive: clock drift is within its bound, and ids are unique. */
@@ -41,8 +41,8 @@ export class Assumptions {
   }
 
   /** Records a fault that the scenario has injected. */
-  note(act: Fault): void {
-    this.#faults.push(act);
+  note(fault: Fault): void {
+    this.#faults.push(fault);
   }
 
   /** Records the options with which a host restarts. */

@@ -36,7 +36,7 @@ export interface LockCommandsOptions {
   readonly steals?: boolean | undefined;
 }
 
-const act = 'generate commands';
+const operation = 'generate commands';
 
 /**
  * Returns a fast-check arbitrary that generates sequences of lock commands, for use in
@@ -57,15 +57,15 @@ const act = 'generate commands';
  */
 export function lockCommands(options: LockCommandsOptions = {}): Arbitrary<LockScript> {
   requireFastCheck(fc.__version);
-  knownOptions(act, options, ['length', 'names', 'nodes', 'steals']);
+  knownOptions(operation, options, ['length', 'names', 'nodes', 'steals']);
   const { length = 30, names = ['x', 'y'], nodes = 3, steals = false } = options;
-  numberOf(act, length, { what: 'length', least: 1, most: 10_000, whole: true });
-  numberOf(act, nodes, { what: 'nodes', least: 1, most: 32, whole: true });
+  numberOf(operation, length, { what: 'length', least: 1, most: 10_000, whole: true });
+  numberOf(operation, nodes, { what: 'nodes', least: 1, most: 32, whole: true });
   if (!Array.isArray(names) || names.length === 0) {
-    return throwInvalid(act, 'the "names" option must be a non-empty list', names);
+    return throwInvalid(operation, 'the "names" option must be a non-empty list', names);
   }
   if (typeof steals !== 'boolean')
-    return throwInvalid(act, 'the "steals" option must be true or false', steals);
+    return throwInvalid(operation, 'the "steals" option must be true or false', steals);
   const node = fc.nat(nodes - 1);
   const name = fc.constantFrom(...names);
   const mode = fc.constantFrom<LockMode>('exclusive', 'exclusive', 'shared');

@@ -51,13 +51,13 @@ export function checkHistory(
   history: readonly HistoryOperation[],
   options: CheckHistoryOptions = {},
 ): HistoryVerdict {
-  const act = 'check history';
-  knownOptions(act, options, ['budget', 'model', 'searchesAll', 'strict']);
+  const operation = 'check history';
+  knownOptions(operation, options, ['budget', 'model', 'searchesAll', 'strict']);
   requireOperations(history);
   const { strict = false, budget: left = 2_000_000, searchesAll = false } = options;
-  booleanOf(act, strict, 'strict');
-  booleanOf(act, searchesAll, 'searchesAll');
-  numberOf(act, left, { what: 'budget', least: 0, most: Infinity });
+  booleanOf(operation, strict, 'strict');
+  booleanOf(operation, searchesAll, 'searchesAll');
+  numberOf(operation, left, { what: 'budget', least: 0, most: Infinity });
   const rules = rulesOf(options.model ?? fittingModel(history), strict);
   const budget = { left };
   const summary = { model: rules.name, operations: history.length };

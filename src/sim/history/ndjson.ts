@@ -16,7 +16,7 @@ const resultsOf: Readonly<Record<HistoryAct, readonly HistoryResult[]>> = {
   look: ['held', 'gone'],
 };
 
-const acts: readonly string[] = Object.keys(resultsOf);
+const operationNames: readonly string[] = Object.keys(resultsOf);
 
 /**
  * Parses a history from newline-delimited JSON. Each line is an object with the fields of
@@ -77,7 +77,8 @@ function problemOf(value: unknown): string | null {
   if (!isRecord(value)) return `must be an object, received ${showValue(value)}`;
   const { client, hold, op, permits, token } = value;
   if (typeof client !== 'string') return mustBe('client', 'a string', client);
-  if (!isAct(op)) return `${invalid('op', op)}. Valid values: ${acts.join(', ')}`;
+  if (!isOperationName(op))
+    return `${invalid('op', op)}. Valid values: ${operationNames.join(', ')}`;
   if (hold !== undefined && typeof hold !== 'string') return mustBe('hold', 'a string', hold);
   if (permits !== undefined && !(Number.isSafeInteger(permits) && Number(permits) >= 1)) {
     return mustBe('permits', 'an integer of at least 1', permits);
@@ -141,8 +142,8 @@ function invalid(field: string, received: unknown): string {
   return received === undefined ? `${field} is missing` : `invalid ${field} ${showValue(received)}`;
 }
 
-function isAct(value: unknown): value is HistoryAct {
-  return typeof value === 'string' && acts.includes(value);
+function isOperationName(value: unknown): value is HistoryAct {
+  return typeof value === 'string' && operationNames.includes(value);
 }
 
 function isMode(value: unknown): boolean {

@@ -170,7 +170,7 @@ export class VirtualSocket {
     return Object.assign(new Error(message), { address, code, port, syscall });
   }
 
-  #inContext(act: () => unknown): void {
-    this.#context.runInAsyncScope(() => callCatching(act));
+  #inContext(action: () => unknown): void {
+    this.#context.runInAsyncScope(() => callCatching(action));
   }
 }

@@ -19,13 +19,13 @@ export function restartOptionsOf(
   { host, hosts, members }: Restart,
   changed: SimChangedOptions = {},
 ): PeerOptions {
-  const act = `restart ${host.name}`;
+  const operation = `restart ${host.name}`;
   if (host.instance !== null || typeof changed !== 'object' || changed === null) {
-    return { ...host.options, ...peerOptionsOf(act, changed) };
+    return { ...host.options, ...peerOptionsOf(operation, changed) };
   }
   const { voters: names, members: given, ...rest } = changed;
-  const options = { ...host.options, ...peerOptionsOf(act, rest) };
-  const ports = names === undefined ? null : portsOf(act, names, hosts);
+  const options = { ...host.options, ...peerOptionsOf(operation, rest) };
+  const ports = names === undefined ? null : portsOf(operation, names, hosts);
   const urls = ports && [...ports].map(([id, port]) => [id, urlOf(id, port)]);
   const voters = urls === null ? options.voters : Object.fromEntries(urls);
   const port = ports?.get(host.name);
@@ -37,9 +37,9 @@ export function restartOptionsOf(
   };
 }
 
-function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<string, number> {
+function portsOf(operation: string, names: unknown, hosts: readonly Host[]): Map<string, number> {
   if (!Array.isArray(names) || names.length === 0) {
-    return throwInvalid(act, 'peer.voters must be a non-empty list of ids', names);
+    return throwInvalid(operation, 'peer.voters must be a non-empty list of ids', names);
   }
   const ports = new Map<string, number>();
   const ids = hosts.map(({ name }) => name);
@@ -48,13 +48,13 @@ function portsOf(act: string, names: unknown, hosts: readonly Host[]): Map<strin
     const [, id = '', port = '7400'] = parts ?? [];
     if (!ids.includes(id) || Number(port) > 65_535) {
       throw new TypeError(
-        `Cannot ${act}: invalid voter ${describeValue(name)}. ` +
+        `Cannot ${operation}: invalid voter ${describeValue(name)}. ` +
           `Use a node id (${ids.join(', ')}), optionally followed by a port`,
       );
     }
     if (ports.has(id)) {
       throw new TypeError(
-        `Cannot ${act}: peer.voters lists node "${id}" more than once. List each node once`,
+        `Cannot ${operation}: peer.voters lists node "${id}" more than once. List each node once`,
       );
     }
     ports.set(id, Number(port));

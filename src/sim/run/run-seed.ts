@@ -109,7 +109,7 @@ function simulationOf(runState: RunState): Simulation {
   return {
     tcp,
     hasEnded: false,
-    real: (what, act) => callReal(runState, act, what),
+    real: (what, action) => callReal(runState, action, what),
     onCreatePeer: (options) => serviceChecks.onCreatePeer(options),
     onPeerUsed: requireOwnPeer,
     takeExitCode: () => serviceChecks.takeExitCode(),

@@ -79,7 +79,7 @@ interface DeploymentSetup {
   readonly discovery: Discovery;
   /** The deployment adds its new nodes to this list. */
   readonly nodes: SimNode[];
-  find(act: string, which: SimNodeName): SimNode;
+  find(operation: string, which: SimNodeName): SimNode;
 }
 
 /** Grace period after the drain. A process that is still running is killed, as in Kubernetes. */
@@ -174,14 +174,14 @@ export class SimDeployment {
    * ```
    */
   add(options: SimAddOptions = {}): SimNode {
-    const act = 'add an instance';
+    const operation = 'add an instance';
     const runState = this.#runState;
     const { nodes } = this.#setup;
-    knownOptions(act, options, ['boot', 'lag', 'peer']);
-    const bootMs = msOf(act, options.boot ?? this.#random.between(250, 5_000), 'boot');
-    const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
-    requireCount(act, this.instances.length + 1);
-    const peer = { ...this.#rolledOptions, ...peerOptionsOf(act, options.peer) };
+    knownOptions(operation, options, ['boot', 'lag', 'peer']);
+    const bootMs = msOf(operation, options.boot ?? this.#random.between(250, 5_000), 'boot');
+    const lagMs = options.lag === undefined ? undefined : msOf(operation, options.lag, 'lag');
+    requireCount(operation, this.instances.length + 1);
+    const peer = { ...this.#rolledOptions, ...peerOptionsOf(operation, options.peer) };
     const index = nodes.length;
     let free = index;
     while (runState.world.hosts.has(nameAt(free))) free += 1;
@@ -214,10 +214,10 @@ export class SimDeployment {
    * ```
    */
   async remove(which: SimNodeName, options: SimStopOptions = {}): Promise<void> {
-    const act = 'remove an instance';
-    const node = this.#setup.find(act, which);
-    knownOptions(act, options, ['drain']);
-    const drain = msOf(act, options.drain ?? 0, 'drain');
+    const operation = 'remove an instance';
+    const node = this.#setup.find(operation, which);
+    knownOptions(operation, options, ['drain']);
+    const drain = msOf(operation, options.drain ?? 0, 'drain');
     const host = this.#hostOf(node);
     const { process } = host;
     host.instance?.pod?.terminate(drain + graceMs);
@@ -247,10 +247,10 @@ export class SimDeployment {
    * ```
    */
   kill(which: SimNodeName, options: SimKillOptions = {}): void {
-    const act = 'kill an instance';
-    const node = this.#setup.find(act, which);
-    knownOptions(act, options, ['lag', 'network']);
-    const lagMs = options.lag === undefined ? undefined : msOf(act, options.lag, 'lag');
+    const operation = 'kill an instance';
+    const node = this.#setup.find(operation, which);
+    knownOptions(operation, options, ['lag', 'network']);
+    const lagMs = options.lag === undefined ? undefined : msOf(operation, options.lag, 'lag');
     if (this.#killed.has(node)) return;
     const host = this.#hostOf(node);
     node.crash({ network: options.network });
@@ -331,14 +331,14 @@ export class SimDeployment {
    * ```
    */
   isolate(group: SimGroup, options: SimIsolateOptions = {}): void {
-    const act = 'isolate';
-    knownOptions(act, options, ['for', 'from', 'refuses']);
+    const operation = 'isolate';
+    knownOptions(operation, options, ['for', 'from', 'refuses']);
     const { from, refuses = false } = options;
-    booleanOf(act, refuses, 'refuses');
+    booleanOf(operation, refuses, 'refuses');
     const isInside = this.#groupPredicate(group);
     const isOutside = from === undefined ? () => true : this.#groupPredicate(from);
     const what = `${group} is separated from ${from ?? 'all others'}`;
-    this.#injectFault(act, { what, for: options.for }, () => {
+    this.#injectFault(operation, { what, for: options.for }, () => {
       return isolate(this.#runState.world, { isInside, isOutside, refuses });
     });
   }
@@ -350,11 +350,11 @@ export class SimDeployment {
    * @throws `TypeError` for an unknown node, or if `discovery.source` is not `dns` or `kubernetes`
    */
   unlist(which: SimNodeName): void {
-    const act = 'unlist an instance';
-    const { instance } = this.#hostOf(this.#setup.find(act, which));
+    const operation = 'unlist an instance';
+    const { instance } = this.#hostOf(this.#setup.find(operation, which));
     const source = this.#runState.options.discovery?.source;
     if (source !== 'dns' && source !== 'kubernetes') {
-      throwInvalid(act, "discovery.source must be 'dns' or 'kubernetes'", source);
+      throwInvalid(operation, "discovery.source must be 'dns' or 'kubernetes'", source);
     }
     if (instance !== null) this.#setup.discovery.unlist(instance);
   }
@@ -385,19 +385,23 @@ export class SimDeployment {
   }
 
   #injectDiscoveryFault(how: 'fails' | 'is frozen', options: SimAnswerOptions): void {
-    const act = 'inject a discovery fault';
-    knownOptions(act, options, ['for', 'zone']);
-    const zone = options.zone === undefined ? null : this.#zoneOf(act, options.zone);
+    const operation = 'inject a discovery fault';
+    knownOptions(operation, options, ['for', 'zone']);
+    const zone = options.zone === undefined ? null : this.#zoneOf(operation, options.zone);
     const what = `discovery ${how} in ${zone ?? 'all zones'}`;
-    this.#injectFault(act, { what, for: options.for }, () =>
+    this.#injectFault(operation, { what, for: options.for }, () =>
       this.#setup.discovery.disturb(zone, how),
     );
   }
 
-  #injectFault(act: string, fault: { what: string; for: unknown }, begin: () => () => void): void {
+  #injectFault(
+    operation: string,
+    fault: { what: string; for: unknown },
+    begin: () => () => void,
+  ): void {
     const runState = this.#runState;
     const { what } = fault;
-    const forMs = fault.for === undefined ? null : msOf(act, fault.for, 'for');
+    const forMs = fault.for === undefined ? null : msOf(operation, fault.for, 'for');
     const ends = [runState.world.onFault(() => ({ what, hosts: [], lasts: true })), begin()];
     runState.trail.note(what);
     const undo = runState.registerFault(() => {
@@ -415,14 +419,15 @@ export class SimDeployment {
     return ({ name }) => ids.includes(name);
   }
 
-  #zoneOf(act: string, zone: unknown): string {
+  #zoneOf(operation: string, zone: unknown): string {
     const length = this.#runState.options.discovery?.zones ?? 0;
     const usual = Array.from({ length }, (_, at) => `zone-${at + 1}`);
     const known = [...new Set([...usual, ...this.#setup.nodes.map((node) => node.zone)])];
     const found = known.find((each) => each === zone);
     if (found !== undefined) return found;
     throw new TypeError(
-      `Cannot ${act}: ${describeValue(zone)} is not a known zone. Valid zones: ${known.join(', ')}`,
+      `Cannot ${operation}: ${describeValue(zone)} is not a known zone. ` +
+        `Valid zones: ${known.join(', ')}`,
     );
   }
 
@@ -439,6 +444,11 @@ function isReady(node: SimNode): boolean {
   return node.isUp && node.peer.health().ready;
 }
 
-function requireCount(act: string, count: number): void {
-  numberOf(act, count, { what: 'the number of instances', least: 0, most: hostsMax, whole: true });
+function requireCount(operation: string, count: number): void {
+  numberOf(operation, count, {
+    what: 'the number of instances',
+    least: 0,
+    most: hostsMax,
+    whole: true,
+  });
 }

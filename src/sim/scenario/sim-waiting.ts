@@ -56,10 +56,10 @@ export async function waitUntil(
   condition: () => unknown,
   options: SimUntilOptions,
 ): Promise<void> {
-  const act = 'wait';
-  functionOf(act, condition, 'the condition');
-  knownOptions(act, options, ['timeout', 'what']);
-  const timeout = timeoutOf(act, options.timeout);
+  const operation = 'wait';
+  functionOf(operation, condition, 'the condition');
+  knownOptions(operation, options, ['timeout', 'what']);
+  const timeout = timeoutOf(operation, options.timeout);
   const what = `waiting until ${options.what ?? conditionSource(condition)}`;
   await withTimeout(runState, { what, timeout }, () => {
     const { met, giveUp } = runState.conditions.until(condition);
@@ -70,12 +70,12 @@ export async function waitUntil(
 /** @throws `TypeError` for invalid options */
 export async function waitAt(runState: RunState, awaited: AwaitedEvent): Promise<SimPassing> {
   const { point, node } = awaited;
-  const act = 'wait for a protocol event';
-  wordOf(act, point, { what: 'the point', of: pointNames });
+  const operation = 'wait for a protocol event';
+  wordOf(operation, point, { what: 'the point', of: pointNames });
   if (point === 'request made') runState.points.defersRequests = true;
   const bounds = { what: 'nth', least: 1, most: 1_000_000_000, whole: true };
-  const nth = numberOf(act, awaited.nth ?? 1, bounds);
-  const timeout = timeoutOf(act, awaited.timeout);
+  const nth = numberOf(operation, awaited.nth ?? 1, bounds);
+  const timeout = timeoutOf(operation, awaited.timeout);
   const where = node === null ? '' : ` on ${node}`;
   const what = `waiting for "${point}"${where}${nth === 1 ? '' : ` (occurrence ${nth})`}`;
   const event = await withTimeout(runState, { what, timeout }, () =>
@@ -130,8 +130,8 @@ async function withTimeout<Result>(
 /** Maximum number of stack frames between `withTimeout` and the code that called `Sim`. */
 const framesMax = 10;
 
-function timeoutOf(act: string, timeout: number | undefined): number | null {
-  return timeout === undefined ? null : msOf(act, timeout, 'timeout');
+function timeoutOf(operation: string, timeout: number | undefined): number | null {
+  return timeout === undefined ? null : msOf(operation, timeout, 'timeout');
 }
 
 /** Returns a condition's source code without the leading `() =>`, shortened to one line. */

@@ -7,10 +7,10 @@ import type { RunState } from './run-state.ts';
 /** Maximum real time for one call of `sim.real`. */
 const realMsMax = 30_000;
 
-/** Runs `act` outside the simulation. Virtual time stands still until it has finished. */
+/** Runs `action` outside the simulation. Virtual time stands still until it has finished. */
 export function callReal<Result>(
   runState: RunState,
-  act: () => Result | Promise<Result>,
+  action: () => Result | Promise<Result>,
   what = 'sim.real()',
 ): Promise<Result> {
   return new Promise((resolve, reject) => {
@@ -25,7 +25,7 @@ export function callReal<Result>(
       };
       void runIn(undefined, async () => {
         const timer = nodeTimers.setTimeout(giveUp, realMsMax);
-        await callAsync(act).then(resolve, reject);
+        await callAsync(action).then(resolve, reject);
         nodeTimers.clearTimeout(timer);
         done();
       });
@@ -34,6 +34,6 @@ export function callReal<Result>(
 }
 
 /** Turns a synchronous error into a rejection. */
-export async function callAsync<Result>(act: () => Result | Promise<Result>): Promise<Result> {
-  return await act();
+export async function callAsync<Result>(action: () => Result | Promise<Result>): Promise<Result> {
+  return await action();
 }

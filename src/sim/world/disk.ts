@@ -47,12 +47,12 @@ export class Disk {
     };
   }
 
-  #later<Result>(actor: Actor, detail: string, act: () => Result): Promise<Result> {
+  #later<Result>(actor: Actor, detail: string, action: () => Result): Promise<Result> {
     return new Promise((resolve, reject) => {
       const run = (): void => {
         this.#kernel.noteMicrotasks();
         try {
-          resolve(act());
+          resolve(action());
         } catch (error) {
           reject(error);
         }

@@ -31,8 +31,8 @@ export interface Clock {
 export interface Simulation {
   readonly tcp: Tcp;
   hasEnded: boolean;
-  /** Runs `act` while virtual time stands still. `what` names it in the error for a timeout. */
-  real<T>(what: string, act: () => T | Promise<T>): Promise<T>;
+  /** Runs `action` while virtual time stands still. `what` names it in the error for a timeout. */
+  real<T>(what: string, action: () => T | Promise<T>): Promise<T>;
   onCreatePeer(options: unknown): void;
   /** Called for each call to the peer of the process that runs `owner`. */
   onPeerUsed(owner: Application): void;

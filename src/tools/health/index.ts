@@ -79,9 +79,9 @@ export function healthHandler(peer: Peer, options?: HealthOptions): HealthHandle
       `Cannot create health handler: the peer must be ${wanted}, received ${describeValue(peer)}`,
     );
   }
-  const act = 'create health handler';
-  const known = optionsOf(options, act, ['joined']);
-  const joined = flagOf(known.joined ?? true, 'joined', act);
+  const operation = 'create health handler';
+  const known = optionsOf(options, operation, ['joined']);
+  const joined = flagOf(known.joined ?? true, 'joined', operation);
   const paths = joined ? ['/livez', '/readyz', '/joined'] : ['/livez', '/readyz'];
   return ({ method = '', url = '' }, response, next) => {
     const [path = ''] = url.split('?', 1);

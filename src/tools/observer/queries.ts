@@ -131,21 +131,26 @@ export function listQueryOf(
   options: unknown,
   timeoutMs: number,
 ): MeshQuery {
-  const act = `list ${type}`;
+  const operation = `list ${type}`;
   const known = ['limit', 'name', 'search', ...(type === 'locks' ? ['semaphores'] : [])];
-  const { name, search = '', limit = 100, semaphores = false } = optionsOf(options, act, known);
+  const {
+    name,
+    search = '',
+    limit = 100,
+    semaphores = false,
+  } = optionsOf(options, operation, known);
   if (!isFlag(semaphores))
-    return throwInvalid(act, 'the "semaphores" option must be true or false', semaphores);
+    return throwInvalid(operation, 'the "semaphores" option must be true or false', semaphores);
   if (!isShort(search)) {
     return throwInvalid(
-      act,
+      operation,
       `the "search" option must be a string of at most ${nameBytesMax} characters`,
       search,
     );
   }
   if (!isLimit(limit))
-    return throwInvalid(act, 'the "limit" option must be an integer from 1 to 10,000', limit);
-  const only = name === undefined ? null : nameOf(name, { ...lockName, act });
+    return throwInvalid(operation, 'the "limit" option must be an integer from 1 to 10,000', limit);
+  const only = name === undefined ? null : nameOf(name, { ...lockName, operation });
   const selection = { name: only, search, limit, ...(semaphores && { semaphores }) };
   return { type, selection, waitMs: peerWaitMsFor(timeoutMs) };
 }

@@ -8,7 +8,7 @@ function open() {
   const warn = vi.fn();
   const runtime = { monotonic: () => clock.now, wall: () => clock.now };
   const source = { kind: 'kubernetes', selector: 'app=billing', port: 7400 } as const;
-  return { clock, warn, log: new DiscoveryLog({ runtime, warner: { warn } } as never, source) };
+  return { clock, warn, log: new DiscoveryLog({ runtime, warnings: { warn } } as never, source) };
 }
 
 test('voters in one availability zone warn once, and not during a rolling update', () => {

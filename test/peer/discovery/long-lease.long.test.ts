@@ -18,8 +18,8 @@ describe.runIf(process.platform === 'linux')('in single-host mode', () => {
       const all = await Promise.all([rivals.start(), rivals.start()]);
       const [, holder] = all;
       await formMesh(all);
-      await holder.child.tell('hold', holder.home);
-      expect(await holder.child.tell('block', workMs)).toEqual([]);
+      await holder.child.dispatch('hold', holder.home);
+      expect(await holder.child.dispatch('block', workMs)).toEqual([]);
     });
   });
 
@@ -37,7 +37,7 @@ describe.runIf(process.platform === 'linux')('in single-host mode', () => {
       await formMesh(all);
       await holdAndQueue([holder], all);
 
-      expect(await holder.child.tell('block', workMs)).toEqual([holder.home]);
+      expect(await holder.child.dispatch('block', workMs)).toEqual([holder.home]);
       expect(served()).toBe(0);
       // The process could have blocked for much longer.
       const { deadline, grantedAt } = holdOf(holder, holder.home) ?? expect.unreachable();

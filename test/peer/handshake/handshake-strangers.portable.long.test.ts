@@ -15,13 +15,13 @@ describe('a replayed handshake', () => {
     const { fromDialler, listener } = meet();
     expect(listener?.state).toBe('linked');
     const step = replay(new ListenerHandshake(options('b')), fromDialler);
-    expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
+    expect(step).toMatchObject({ state: 'refused', refusal: { code: 'secret' } });
   });
 
   test('does not authenticate to a dialer', () => {
     const { fromListener } = meet();
     const step = replay(new DialerHandshake(options('a'), b), fromListener);
-    expect(step).toMatchObject({ state: 'refused', objection: { code: 'secret' } });
+    expect(step).toMatchObject({ state: 'refused', refusal: { code: 'secret' } });
   });
 
   test('is refused if it reflects the messages of the peer itself', () => {
@@ -36,7 +36,7 @@ describe('a replayed handshake', () => {
     // An attacker sends the listener's proof as if it were the dialer's.
     const proveBody = encode([[], null]);
     const forged = encode(['lockmesh', 'prove', proveBody, answer[3]]);
-    expect(far.receive(forged)).toMatchObject({ objection: { code: 'secret' } });
+    expect(far.receive(forged)).toMatchObject({ refusal: { code: 'secret' } });
   });
 
   test('is refused if a message was modified', () => {
@@ -48,13 +48,13 @@ describe('a replayed handshake', () => {
         const [word, kind, body, proofs] = arrayIn(answer);
         const greeting = arrayIn(body);
         const changed = encode([word, kind, encode([1, 1, 'b', 9_999, greeting[4]]), proofs]);
-        expect(near.receive(changed)).toMatchObject({ objection: { code: 'secret' } });
+        expect(near.receive(changed)).toMatchObject({ refusal: { code: 'secret' } });
       } else {
         const proof = near.receive(answer ?? new Uint8Array(0)).send;
         const [word, kind, body, proofs] = arrayIn(proof);
         const [fields] = arrayIn(body);
         const changed = encode([word, kind, encode([fields, ['duplicate', 'x', null]]), proofs]);
-        expect(far.receive(changed)).toMatchObject({ objection: { code: 'secret' } });
+        expect(far.receive(changed)).toMatchObject({ refusal: { code: 'secret' } });
       }
     }
   });
@@ -71,7 +71,7 @@ describe('an unauthenticated client', () => {
       expect(near.receive(refuse(code, 9_999))).toMatchObject({
         state: 'refused',
         authenticated: false,
-        objection: { code: 'malformed', newest: null },
+        refusal: { code: 'malformed', newest: null },
       });
     },
   );
@@ -82,7 +82,7 @@ describe('an unauthenticated client', () => {
     far.receive(near.greeting);
     expect(far.receive(refuse('duplicate', 9_999))).toMatchObject({
       authenticated: false,
-      objection: { code: 'malformed', newest: null },
+      refusal: { code: 'malformed', newest: null },
     });
   });
 
@@ -111,18 +111,18 @@ describe('an unauthenticated client', () => {
     expect(new ListenerHandshake(options('b')).receive(bytes)).toMatchObject({
       state: 'refused',
       byUs: true,
-      objection: { code: 'malformed' },
+      refusal: { code: 'malformed' },
     });
     expect(new DialerHandshake(options('a'), b).receive(bytes)).toMatchObject({
       state: 'refused',
-      objection: { code: 'malformed' },
+      refusal: { code: 'malformed' },
     });
   });
 
   test('that claims to be too old is refused for its secret, so that no voter gives way', () => {
     const current = { versions: { min: 3, max: 4 } };
     const { dialler } = meet(current, { versions: { min: 1, max: 2 }, secrets: ['wrong secret'] });
-    expect(dialler).toMatchObject({ authenticated: false, objection: { code: 'secret' } });
+    expect(dialler).toMatchObject({ authenticated: false, refusal: { code: 'secret' } });
   });
 
   test('learns neither the mesh name nor the voter ids from the responses', () => {

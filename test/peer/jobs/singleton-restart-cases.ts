@@ -20,11 +20,11 @@ const due = Date.UTC(2026, 1, 1, 3);
 const minute = 60_000;
 const day = 24 * 60 * minute;
 
-/** Runs `act` in the node's current process. Unlike `node.run`, a restart does not repeat it. */
-function withPeer(node: SimNode, act: (peer: Peer) => Promise<unknown>): Promise<unknown> {
-  const acts = [act];
+/** Runs `action` in the node's current process. Unlike `node.run`, a restart does not repeat it. */
+function withPeer(node: SimNode, action: (peer: Peer) => Promise<unknown>): Promise<unknown> {
+  const actions = [action];
   return new Promise((resolve, reject) => {
-    void node.run(({ peer }) => acts.pop()?.(peer).then(resolve, reject));
+    void node.run(({ peer }) => actions.pop()?.(peer).then(resolve, reject));
   });
 }
 

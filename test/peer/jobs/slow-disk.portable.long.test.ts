@@ -10,11 +10,11 @@ import { hour, scheduleOn } from './schedule-on.ts';
 async function setUp() {
   const files = new Map();
   const disk = { callMs: 0, calls: 0, isFull: false, last: Promise.resolve() };
-  const later = (act) => {
+  const later = (action) => {
     disk.calls++;
     const delay = () => disk.callMs && new Promise((done) => setTimer(disk.callMs, done));
     disk.last = disk.last.then(delay);
-    return disk.last.then(act);
+    return disk.last.then(action);
   };
   const append = (name, text) => {
     if (disk.isFull) throw new Error('ENOSPC');

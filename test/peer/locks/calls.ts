@@ -4,7 +4,7 @@ import type { Driver } from '../../../src/peer/driver/driver.ts';
 import { Lifecycle } from '../../../src/peer/driver/lifecycle.ts';
 import { Emitter } from '../../../src/peer/events/emitter.ts';
 import { Log } from '../../../src/peer/events/log.ts';
-import { Warner } from '../../../src/peer/events/warnings.ts';
+import { Warnings } from '../../../src/peer/events/warnings.ts';
 import { Calls } from '../../../src/peer/locks/calls.ts';
 import { CurrentMesh } from '../../../src/peer/options/current-mesh.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
@@ -12,11 +12,11 @@ import { timeMs, wallMs } from '../../../src/protocol/model/ids.ts';
 import { World } from '../../support/world.ts';
 
 /** @param tell receives the inputs for the core */
-export function callsOn(tell: Driver['tell']): Calls {
+export function callsOn(dispatch: Driver['dispatch']): Calls {
   const log = new Log(false, {});
   const emitter = new Emitter({ emit: () => false }, log);
   const driver = {
-    tell,
+    dispatch,
     time: { now: timeMs(1), wall: wallMs(1) },
     interruption: null,
     announced: null,
@@ -31,7 +31,7 @@ export function callsOn(tell: Driver['tell']): Calls {
       mesh: new CurrentMesh(resolveOptions({})),
       runtime: new World().runtime('local'),
       log,
-      warner: new Warner(log, emitter, () => 1),
+      warnings: new Warnings(log, emitter, () => 1),
       lifecycle: new Lifecycle(),
       core: { driver },
       emitter,

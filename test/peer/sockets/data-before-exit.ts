@@ -37,7 +37,7 @@ function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-function tell(name: string, text = ''): void {
+function dispatch(name: string, text = ''): void {
   writeFileSync(join(folder, `${name}.txt`), text);
   writeFileSync(join(folder, name), '');
 }
@@ -55,7 +55,7 @@ async function survive(connection: Connection): Promise<void> {
   await sleep(20);
   // In this phase, TLS reports a failed write before the next read.
   await stat(folder);
-  tell('busy');
+  dispatch('busy');
   blockUntil('sent');
   block(300);
   connection.send(Uint8Array.of(2));
@@ -63,10 +63,10 @@ async function survive(connection: Connection): Promise<void> {
 
 async function sendAndDie(connection: Connection): Promise<void> {
   await sleep(20);
-  tell('deaf');
+  dispatch('deaf');
   blockUntil('busy');
   connection.send(new Uint8Array(30_000));
-  tell('sent');
+  dispatch('sent');
   process.kill(process.pid, 'SIGKILL');
 }
 
@@ -89,7 +89,7 @@ async function listen(): Promise<void> {
   const address = place === 'server' ? { server, path: '/mesh' } : { host: '127.0.0.1', port: 0 };
   const listener = await new WebSocketTransport({ ...options, listen: address }).listen(attach);
   closeListener = () => void listener.close().then(() => server.close());
-  tell('url', place === 'file' ? 'ws://file' : listener.url);
+  dispatch('url', place === 'file' ? 'ws://file' : listener.url);
 }
 
 if (given === undefined) {

@@ -10,7 +10,7 @@ import { nodeOptions } from '../../support/node-options.ts';
 import { type Acquire, claimId, defaultLimits, Node, peerId } from '../../support/protocol.ts';
 import { acquire, at } from '../../support/samples.ts';
 
-function loneNode(limits = defaultLimits): Node {
+function standaloneNode(limits = defaultLimits): Node {
   const node = new Node(
     nodeOptions({ voters: [peerId('a')], quorum: 1, replicas: 1 }, limits),
     at(0),
@@ -38,7 +38,7 @@ test('a claim is held if and only if no older claim conflicts with it', () => {
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
-      const node = loneNode();
+      const node = standaloneNode();
       for (const [number, step] of steps.entries()) {
         if ('type' in step) {
           const claim = claimsOf(node)[step.index]?.claim ?? claimId(0);
@@ -55,7 +55,7 @@ test('a claim is held if and only if no older claim conflicts with it', () => {
 });
 
 test('a lock stays cached for `linger` after its last release', () => {
-  const node = loneNode();
+  const node = standaloneNode();
   const rounds = [0, 99, 198, 298].map((ms) =>
     use(node, { ...acquire(ms, 'x'), lingerMs: 100 }, ms),
   );
@@ -63,21 +63,21 @@ test('a lock stays cached for `linger` after its last release', () => {
 });
 
 test('a cached shared lock that runs out of tokens is replaced by one new round', () => {
-  const node = loneNode();
+  const node = standaloneNode();
   const resources = [{ name: 'x', mode: 'shared' }] as const;
   for (let id = 1; id < 100; id++) use(node, { ...acquire(id), resources, lingerMs: 100 });
   expect(node.sizes).toMatchObject({ rounds: 1, entries: 1 });
 });
 
 test('at `claimsMax`, the cached lock that would expire first is evicted', () => {
-  const node = loneNode({ ...defaultLimits, claimsMax: 2 });
+  const node = standaloneNode({ ...defaultLimits, claimsMax: 2 });
   use(node, { ...acquire(1, 'x'), lingerMs: Infinity });
   use(node, { ...acquire(2, 'y'), lingerMs: 100 });
   expect(['z', 'x', 'y'].map((name, id) => use(node, acquire(id + 3, name)))).toEqual([3, 1, 4]);
 });
 
 test('a follower does not count the followers ahead that have given up', () => {
-  const node = loneNode();
+  const node = standaloneNode();
   for (let id = 1; id <= 20; id++) {
     node.step({ ...acquire(id, 'x'), lingerMs: 100, timeoutMs: id === 10 ? 5 : Infinity }, at(0));
   }
@@ -104,7 +104,7 @@ function looksOf(node: Node, run: () => void): number {
 const shared = [{ name: 'x', mode: 'shared' }] as const;
 
 test.each(['wait', 'try'] as const)('only the first writer reads all readers: %s', (patience) => {
-  const node = loneNode();
+  const node = standaloneNode();
   for (let id = 1; id <= 1_000; id++) node.step({ ...acquire(id), resources: shared }, at(0));
   node.step({ ...acquire(1_001, 'x'), patience }, at(0));
   const looks = looksOf(node, () => {
@@ -114,7 +114,7 @@ test.each(['wait', 'try'] as const)('only the first writer reads all readers: %s
 });
 
 test('a writer that gives up behind another writer reads none of the waiting readers', () => {
-  const node = loneNode();
+  const node = standaloneNode();
   for (let id = 1; id <= 3; id++) node.step(acquire(id, 'x'), at(0));
   for (let id = 4; id <= 1_000; id++) node.step({ ...acquire(id), resources: shared }, at(0));
   const [, second, third] = node.tables.claims.all();
@@ -125,7 +125,7 @@ test('a writer that gives up behind another writer reads none of the waiting rea
 });
 
 test('a new writer marks a lock as contended again after the lock is downgraded', () => {
-  const node = loneNode();
+  const node = standaloneNode();
   const resources = [...shared, { name: 'y', mode: 'exclusive' }] as const;
   node.step({ ...acquire(1), resources }, at(0));
   node.step({ ...acquire(2, 'x'), patience: 'try' }, at(0));

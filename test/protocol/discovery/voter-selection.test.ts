@@ -49,7 +49,7 @@ function configurationOf(ids: string) {
   return { ...peerOf('a').note.wish, ...counts, voters, addresses: voters, members: true };
 }
 
-function electorateOf(voters: string, members: string, self = 'a') {
+function candidatesOf(voters: string, members: string, self = 'a') {
   const configuration = configurationOf(voters);
   const { isListed, wasVoter } = peersOf(voters).find(({ id }) => id === self) ?? peerOf(self);
   return {
@@ -113,12 +113,12 @@ describe('the first linked voter proposes', () => {
     ['no peer on the machine of an older-version voter', 'a', 'b:on=a c d', 'a c d'],
     ['no move to an unproven peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
   ])('%s', (_what, voters, members, expected) => {
-    expect(chooseTarget(electorateOf(voters, members))?.voters.join(' ') ?? null).toBe(expected);
+    expect(chooseTarget(candidatesOf(voters, members))?.voters.join(' ') ?? null).toBe(expected);
   });
 
   test('and no other voter does', () => {
-    expect(chooseTarget(electorateOf('a b c:gone', 'd', 'b'))).toBeNull();
-    expect(chooseTarget(electorateOf('a:gone b c', 'd', 'b'))?.voters).toEqual([...'bcd']);
+    expect(chooseTarget(candidatesOf('a b c:gone', 'd', 'b'))).toBeNull();
+    expect(chooseTarget(candidatesOf('a:gone b c', 'd', 'b'))?.voters).toEqual([...'bcd']);
   });
 
   test.each([
@@ -127,7 +127,7 @@ describe('the first linked voter proposes', () => {
     ['a b:lease=500 c:lease=600', '', undefined],
     ['a:leaving', 'b:lease=500', 500],
   ])('the lease that most voters request: %s, with the members %j', (voters, members, expected) => {
-    expect(chooseTarget(electorateOf(voters, members))?.leaseMs).toBe(expected);
+    expect(chooseTarget(candidatesOf(voters, members))?.leaseMs).toBe(expected);
   });
 });
 
@@ -137,7 +137,7 @@ test.each([
   ['a b c', '', false],
   ['a', 'b:zone=a', false],
 ])('the voters %s with the members %j depend on one zone: %s', (voters, members, expected) => {
-  expect(dependsOnOneZone(electorateOf(voters, members))).toBe(expected);
+  expect(dependsOnOneZone(candidatesOf(voters, members))).toBe(expected);
 });
 
 test.each([
@@ -155,7 +155,7 @@ test.each([
   ['a', 'b c:run', true],
   ['a b c:run', '', true],
 ])('the voters %s with the members %j are two candidates: %s', (voters, members, expected) => {
-  expect(hasTwoCandidates(electorateOf(voters, members))).toBe(expected);
+  expect(hasTwoCandidates(candidatesOf(voters, members))).toBe(expected);
 });
 
 test.each([
@@ -169,7 +169,7 @@ test.each([
   ['a b c:down', 'd', false],
   ['a b:zone=a c', 'd', false],
 ])('the voters %s with the members %j are settled: %s', (voters, members, expected) => {
-  expect(isSettled(electorateOf(voters, members))).toBe(expected);
+  expect(isSettled(candidatesOf(voters, members))).toBe(expected);
 });
 
 test.each([
@@ -202,6 +202,6 @@ test.each([
 });
 
 test('readiness waits until a member is proven, but not until it is listed', () => {
-  expect(isSettled(electorateOf('a', 'b:unlisted:new c:unlisted:new'))).toBe(false);
-  expect(isSettled(electorateOf('a', 'b:unlisted c:unlisted'))).toBe(true);
+  expect(isSettled(candidatesOf('a', 'b:unlisted:new c:unlisted:new'))).toBe(false);
+  expect(isSettled(candidatesOf('a', 'b:unlisted c:unlisted'))).toBe(true);
 });

@@ -3,10 +3,10 @@
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, isReady } from './deployed-run.ts';
 
-type Act = (run: DeployedRun, node: SimNode, ms: number) => unknown;
+type Action = (run: DeployedRun, node: SimNode, ms: number) => unknown;
 
 /** What a platform does to its instances. */
-export const ofPlatforms: readonly Act[] = [
+export const ofPlatforms: readonly Action[] = [
   (run, node, ms) => run.crash(node, ms),
   (run, node) => run.crash(node),
   (_, node, ms) => node.pause(ms),
@@ -28,7 +28,7 @@ export const ofPlatforms: readonly Act[] = [
 ];
 
 /** Faults of single machines and links, and releases with another lease. */
-export const ofMachines: readonly Act[] = [
+export const ofMachines: readonly Action[] = [
   (run, node, ms) => run.crash(node, ms, 'silent'),
   (_, node, ms) => node.suspend(ms),
   ({ deployment }, { id }, ms) => deployment.isolate([id], { for: ms }),
@@ -47,10 +47,10 @@ export const ofMachines: readonly Act[] = [
   },
 ];
 
-/** Applies 30 acts, mostly to voters. `pauses` are typical times between two, in seconds. */
+/** Applies 30 actions, mostly to voters. `pauses` are typical times between two, in seconds. */
 export async function chaos(
   run: DeployedRun,
-  acts: readonly Act[] = ofPlatforms,
+  actions: readonly Action[] = ofPlatforms,
   pauses: readonly number[] = [1, 3, 10, 40],
 ): Promise<void> {
   const { deployment, sim } = run;
@@ -61,7 +61,7 @@ export async function chaos(
     if (deployment.instances.length === 0) deployment.add();
     const { instances, voters } = deployment;
     const node = random.pick(voters.length > 0 && random.chance(0.6) ? voters : instances);
-    void random.pick(acts)(run, node, random.pick([3, 15, 60]) * run.ms(0.5, 1.5));
+    void random.pick(actions)(run, node, random.pick([3, 15, 60]) * run.ms(0.5, 1.5));
   }
   await run.pass(100);
   await deployment.scale(3);

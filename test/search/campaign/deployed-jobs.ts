@@ -52,7 +52,7 @@ function schedulers(run: DeployedRun, faultLevel: Terms['faultLevel']): Schedule
 }
 
 /** Two instances lose their mesh. One of them survives, so no fire may run twice. */
-function refounding(act: (run: DeployedRun, jobs: Schedulers) => Promise<void>): DeployedStory {
+function refounding(action: (run: DeployedRun, jobs: Schedulers) => Promise<void>): DeployedStory {
   const play = async (run: DeployedRun): Promise<void> => {
     const { deployment, sim } = run;
     const foundedAt = (): unknown => run.pick('voter').peer.status().discovery?.foundedAt;
@@ -61,7 +61,7 @@ function refounding(act: (run: DeployedRun, jobs: Schedulers) => Promise<void>):
     await run.pass(15, 25);
     await jobs.fire(run.pick('member'), 0);
     const before = foundedAt();
-    await act(run, jobs);
+    await action(run, jobs);
     await run.until(() => deployment.instances.every(isReady), 90);
     const isKnown = await jobs.repeat(run.pick('voter'));
     reach(sim, 'a fire was known in another mesh', isKnown && foundedAt() !== before);

@@ -11,12 +11,12 @@ export function onFileOperation(
   listener: (operation: FileOperation) => void,
 ): void {
   const perform = RunFiles.prototype.perform.bind(files);
-  files.perform = (operation, act) => {
+  files.perform = (operation, action) => {
     try {
       listener(operation);
     } catch (error) {
       return Promise.reject(error);
     }
-    return perform(operation, act);
+    return perform(operation, action);
   };
 }

@@ -84,8 +84,8 @@ export class Operator {
     changes.leaseMsMax = Math.max(changes.leaseMsMax, this.first.lease);
   }
 
-  /** Plays `act` while each node holds a lock, beside random calls and the records of a job. */
-  async underLoad(act: () => Promise<void>): Promise<void> {
+  /** Plays `action` while each node holds a lock, beside random calls and the records of a job. */
+  async underLoad(action: () => Promise<void>): Promise<void> {
     const { run } = this;
     const { random, sim } = run;
     const check = run.check.bind(run);
@@ -103,7 +103,7 @@ export class Operator {
     };
     const loaded = load();
     await run.pass(0.1, 1);
-    await act();
+    await action();
     this.#ending.abort();
     await loaded;
     await this.#jobs?.repeat(random.pick(this.assumptions.running));

@@ -94,10 +94,10 @@ function podsOf({ discovery }: DeployedStory): DeployedStory['discovery'] {
 }
 
 /** A story that begins at the moment at which one of these numbers of instances are ready. */
-function mild(counts: readonly number[], act: DeployedStory['play']): DeployedStory {
+function mild(counts: readonly number[], action: DeployedStory['play']): DeployedStory {
   const play = async (run: DeployedRun): Promise<void> => {
     await run.warm(run.sim.random.pick(counts));
-    await act(run);
+    await action(run);
     // A lock that has lost its votes still lasts for a lease.
     await run.pass(10);
   };
@@ -159,8 +159,8 @@ async function mildFault(run: DeployedRun): Promise<void> {
   const shrink = () => Promise.all([close(run, run.pick('voter')), fault()]);
   const grow = () => ready(run, deployment.add());
   const update = () => replace(run, fault);
-  const acts = deployment.instances.length < 3 ? [grow, update, update] : [crash, crash, shrink];
-  await random.pick<() => Promise<unknown>>([fault, ...acts])();
+  const actions = deployment.instances.length < 3 ? [grow, update, update] : [crash, crash, shrink];
+  await random.pick<() => Promise<unknown>>([fault, ...actions])();
 }
 
 async function anyFault(run: DeployedRun): Promise<void> {

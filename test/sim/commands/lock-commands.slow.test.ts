@@ -104,7 +104,7 @@ test.each([
   ],
 ] satisfies readonly (readonly [string, Partial<LockSubject<Lock>>, string, number])[])(
   'lockCommands(): a lock %s fails, shrunk to the fewest commands',
-  async (_, wrong, act, count) => {
+  async (_, wrong, operation, count) => {
     const peer = { allowSteal: true };
     const property = fc.asyncProperty(lockCommands({ steals: true }), (script) => {
       const play = runSim({ peer, shrink: false }, (sim) =>
@@ -115,7 +115,7 @@ test.each([
     const { failed, counterexample } = await check(property, { seed: 2, numRuns: 100 });
     expect(failed).toBe(true);
     const commands = counterexample?.[0].commands ?? [];
-    expect(commands.map((command) => command.do)).toContain(act);
+    expect(commands.map((command) => command.do)).toContain(operation);
     expect(commands).toHaveLength(count);
   },
 );

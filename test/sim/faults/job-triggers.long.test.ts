@@ -58,7 +58,7 @@ function scenarioOf(job, { isBusy = false, hasQueue = false, schedule = {} } = {
     let isDone = false;
     for (const node of sim.nodes) {
       void node.run(async ({ peer, sleep }) => {
-        const send = (act, label) => sim.request(act, label);
+        const send = (action, label) => sim.request(action, label);
         // A driver's send loop runs in the async context in which it was created.
         const request = hasQueue ? AsyncResource.bind(send) : send;
         const work = ({ signal }) => job(request, rows, signal).then(() => (isDone = true));
@@ -97,7 +97,7 @@ test('an unfenced write is found after a catch-up that has nothing to do', async
     let isDone = false;
     async function work({ due, signal }) {
       if (due < startTime) return await sim.request(() => {}, 'select 1');
-      await jobs['an unfenced write']((act, label) => sim.request(act, label), rows, signal);
+      await jobs['an unfenced write']((action, label) => sim.request(action, label), rows, signal);
       isDone = true;
     }
     for (const node of sim.nodes) {
@@ -159,7 +159,7 @@ test('a crash is found although the job cleans up after a reset', async () => {
 test.each([false, true])('a crash between two writes is found (resets: %s)', async (resets) => {
   const marked = new Set();
   const scenario = scenarioOf(async (request, rows) => {
-    const write = (act, label) => request(act, label).catch(() => write(act, label));
+    const write = (action, label) => request(action, label).catch(() => write(action, label));
     for (const account of accounts) {
       if (marked.has(account)) continue;
       await write(() => marked.add(account), 'update accounts');

@@ -16,7 +16,7 @@ function drawn(kinds?: readonly SimFaultKind[]): readonly (readonly string[])[] 
   const faults = swarm(kinds === undefined ? {} : { kinds });
   const sim = resolveSim({ nodes, faults });
   return Array.from({ length: 100 }, (_, seed) => {
-    return drawFaultSteps(faults, seed, meshOf(sim, seed)).map(({ act }) => act.do);
+    return drawFaultSteps(faults, seed, meshOf(sim, seed)).map(({ fault }) => fault.do);
   });
 }
 

@@ -86,8 +86,8 @@ function orderly(
 function drawOperation(drawing: Drawing, place: Place): HistoryOperation {
   const { chance } = drawing;
   const base = baseOf(drawing, place);
-  const acts = ['acquire', 'acquire', 'try', 'release', 'lost', 'look'] as const;
-  const op = chance.pick(shares(drawing) ? [...acts, 'downgrade' as const] : acts);
+  const operations = ['acquire', 'acquire', 'try', 'release', 'lost', 'look'] as const;
+  const op = chance.pick(shares(drawing) ? [...operations, 'downgrade' as const] : operations);
   const results = {
     acquire: ['ok', 'ok', 'ok', 'timeout', 'failed', 'unknown'],
     try: ['ok', 'ok', 'busy', 'busy', 'unknown'],

@@ -10,7 +10,7 @@ const look = { when: { atMs: 10 }, act: { do: 'look', host: 1, name: null } };
 const plan = { ...smallPlan(), steps: [look, { when, act }] };
 
 test('returns the faults without the lock operations', () => {
-  expect(readPlan(plan).steps).toEqual([{ when, act }]);
+  expect(readPlan(plan).steps).toEqual([{ when, fault: act }]);
 });
 
 test('the canonical form does not depend on the order of the fields', () => {

@@ -29,7 +29,7 @@ export function killHolders(
     await holdAndQueue(all, all);
     const killedAt = Date.now();
     await kill(victims);
-    await newcomer?.child.tell('join');
+    await newcomer?.child.dispatch('join');
     for (const { home } of victims) newcomer?.child.post('visit', home);
     await recovered(newcomer ? [newcomer] : survivors, victims, lease);
     const { holds } = rivals;

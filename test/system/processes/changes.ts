@@ -54,18 +54,18 @@ export function changes(count: number): MeshCase {
     start: () => ({ hasUniqueIds: true }),
     run: async (mesh) => {
       const changer = new Changer(mesh);
-      await mesh.tell('m', 'take', 'x');
+      await mesh.dispatch('m', 'take', 'x');
       mesh.post('n', 'take', 'x');
       await Promise.all(mesh.names.map((name) => work(mesh, name)));
-      await mesh.tell('m', 'pulse', 'pulse', 2);
+      await mesh.dispatch('m', 'pulse', 'pulse', 2);
       for (let epoch = 1; epoch <= count; epoch++) {
         await changer.change(epoch);
-        assert.deepEqual(await mesh.tell('m', 'look'), { held: 1, aborted: 0 });
+        assert.deepEqual(await mesh.dispatch('m', 'look'), { held: 1, aborted: 0 });
         if (epoch % cycle.length === 0) console.log(`${epoch} changes are done`);
       }
       await changer.finish();
-      await mesh.tell('m', 'release');
-      await mesh.until('n holds x', async () => (await mesh.tell('n', 'look')).held === 1);
+      await mesh.dispatch('m', 'release');
+      await mesh.until('n holds x', async () => (await mesh.dispatch('n', 'look')).held === 1);
       mesh.record.printCalls();
       changer.printGaps();
       assert.deepEqual(mesh.record.losses, []);
@@ -77,8 +77,8 @@ export function changes(count: number): MeshCase {
 }
 
 async function work(mesh: Mesh, name: string): Promise<void> {
-  await mesh.tell(name, 'forbid', 'ERR_LOCK_LOST', 'ERR_NO_QUORUM');
-  await mesh.tell(name, 'work', 45);
+  await mesh.dispatch(name, 'forbid', 'ERR_LOCK_LOST', 'ERR_NO_QUORUM');
+  await mesh.dispatch(name, 'work', 45);
 }
 
 class Changer {
@@ -105,7 +105,7 @@ class Changer {
     // From one cycle to the next, another voter proposes: a removed voter, or a voter that stays.
     const [proposer] = old[Math.floor(epoch / cycle.length) % old.length] ?? assert.fail();
     const from = now();
-    const state = await mesh.tell(proposer, 'propose', this.#options);
+    const state = await mesh.dispatch(proposer, 'propose', this.#options);
     const { leaseMs, voters } = state.configuration;
     const ids = this.#voters.map(([id]) => id).sort();
     assert.deepEqual([state.epoch, voters, leaseMs], [epoch, ids, step.lease]);
@@ -114,15 +114,18 @@ class Changer {
     await sleep(to - from);
     this.#spans.push({ name: step.name, during: { from, to }, after: { from: to, to: now() } });
     for (const [id] of old.slice(0, step.removed)) {
-      this.#closings.push(mesh.tell(id, 'rest').then(() => mesh.close(id)));
+      this.#closings.push(mesh.dispatch(id, 'rest').then(() => mesh.close(id)));
     }
   }
 
   /** Every call must end, and no lock may stay. */
   async finish(): Promise<void> {
     const names = [...members, ...this.#voters.map(([id]) => id)];
-    await Promise.all([...this.#closings, ...names.map((name) => this.#mesh.tell(name, 'rest'))]);
-    for (const name of names) await this.#mesh.tell(name, 'takeEverything');
+    await Promise.all([
+      ...this.#closings,
+      ...names.map((name) => this.#mesh.dispatch(name, 'rest')),
+    ]);
+    for (const name of names) await this.#mesh.dispatch(name, 'takeEverything');
   }
 
   printGaps(): void {

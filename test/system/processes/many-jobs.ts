@@ -42,7 +42,7 @@ interface Fire {
 /** Prints how long the calls took. @returns the number of the job, for each run */
 async function runsOf(mesh: Mesh, { what, due, names }: Fire): Promise<number[]> {
   const startedAt = performance.now();
-  const ran = await Promise.all(names.map((name) => mesh.tell(name, 'fireMany', count, due)));
+  const ran = await Promise.all(names.map((name) => mesh.dispatch(name, 'fireMany', count, due)));
   const ms = (performance.now() - startedAt).toFixed();
   console.log(`${ms.padStart(6)} ms  ${what}: ${ran.map(({ length }) => length).join(' + ')} runs`);
   return ran.flat();

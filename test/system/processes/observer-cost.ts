@@ -7,11 +7,11 @@ import { Mesh } from './mesh.ts';
 const spanMs = 15_000;
 
 const verdict = await Mesh.run({ options: { lease: 10_000 }, isDirect: true }, async (mesh) => {
-  await mesh.tell('b', 'takeMany', 'invoice:', 10_000, 'keep');
+  await mesh.dispatch('b', 'takeMany', 'invoice:', 10_000, 'keep');
   await using observer = await createObserver(mesh.accessTo('a'));
   const poll = (limit: number) => Promise.all([observer.report(), observer.locks({ limit })]);
   const used = async () =>
-    (await Promise.all(mesh.voters.map((id) => mesh.tell(id, 'cpuMs')))).flat();
+    (await Promise.all(mesh.voters.map((id) => mesh.dispatch(id, 'cpuMs')))).flat();
   const ways: Record<string, () => Promise<unknown>> = {
     'warm-up': () => poll(100),
     'no queries': () => sleep(1_000),
@@ -30,6 +30,6 @@ const verdict = await Mesh.run({ options: { lease: 10_000 }, isDirect: true }, a
     const shares = (await used()).map((after, at) => (100 * (after - (before[at] ?? 0))) / ms);
     console.log(name.padEnd(30), shares.map((share) => share.toFixed(1)).join('  '));
   }
-  console.log(await mesh.tell('b', 'look'));
+  console.log(await mesh.dispatch('b', 'look'));
 });
 console.log(verdict);

@@ -54,13 +54,13 @@ const faults: Readonly<Record<string, (strike: Strike) => Promise<void>>> = {
     return silence(strike, (from, to) => (isMute ? from : to) === strike.target);
   },
   'burst of calls': ({ mesh, target, random }) =>
-    mesh.tell(target, 'burst', 50 + random.below(250)),
+    mesh.dispatch(target, 'burst', 50 + random.below(250)),
 };
 
 /** The callers of the new process begin before its peer is ready. */
 async function restart(mesh: Mesh, name: string): Promise<void> {
   mesh.start(name).catch(() => {}); // it rejects only if the run has failed already
-  await mesh.tell(name, 'work', callers);
+  await mesh.dispatch(name, 'work', callers);
 }
 
 /**
@@ -95,7 +95,7 @@ export function randomFaults(seconds: number, seed: number): MeshCase {
     patienceMs: 120_000, // a candidate of an election waits through many faults
     hasStateFiles: seed % 2 === 1,
     run: async (mesh) => {
-      await mesh.tellAll('work', callers);
+      await mesh.dispatchAll('work', callers);
       const recoveries = await injectFaults(mesh, seconds, new Stream(seed));
       await mesh.converge();
       await mesh.finishWork();
@@ -124,8 +124,8 @@ async function injectFaults(mesh: Mesh, count: number, random: Stream): Promise<
     console.log(`${process.uptime().toFixed(1).padStart(6)} s  ${strike.target}: ${kind}`);
     await faults[kind]?.(strike);
     const endedAt = performance.now();
-    await mesh.tell(strike.target, 'ready');
-    await mesh.tell(strike.target, 'queue', `probe ${endedAt}`, 1);
+    await mesh.dispatch(strike.target, 'ready');
+    await mesh.dispatch(strike.target, 'queue', `probe ${endedAt}`, 1);
     return performance.now() - endedAt;
   };
 

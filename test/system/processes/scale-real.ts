@@ -27,9 +27,9 @@ export function realScale({ voters, members, held, waiters, names, lease }: Size
     {
       name: `${5 * waiters} calls in one turn`,
       run: async (mesh) => {
-        const outcomes = await mesh.tell('a', 'overload', 5 * waiters);
+        const outcomes = await mesh.dispatch('a', 'overload', 5 * waiters);
         assert(outcomes.includes('granted') && outcomes.includes('ERR_OVERLOADED'), `${outcomes}`);
-        await mesh.tell('b', 'take', 'x');
+        await mesh.dispatch('b', 'take', 'x');
       },
     },
   ];
@@ -46,42 +46,42 @@ export function realScale({ voters, members, held, waiters, names, lease }: Size
 async function takeTurns(mesh: Mesh, cutOff: string): Promise<void> {
   const turnsWithout = (absent: string): Promise<unknown> => {
     const present = mesh.names.filter((name) => name !== absent);
-    return Promise.all(present.map((name) => mesh.tell(name, 'queue', 'x', 3)));
+    return Promise.all(present.map((name) => mesh.dispatch(name, 'queue', 'x', 3)));
   };
   await Promise.all([turnsWithout('a'), mesh.kill('a')]);
   await mesh.start('a');
   const heal = mesh.network.silence(around(cutOff));
   await Promise.all([turnsWithout(cutOff), sleep(1.2 * mesh.lease)]);
   heal();
-  await mesh.tellAll('queue', 'x', 3);
+  await mesh.dispatchAll('queue', 'x', 3);
 }
 
 async function holdMany(mesh: Mesh, each: number): Promise<void> {
-  for (const name of ['a', 'm']) await mesh.tell(name, 'takeMany', name, each, 'keep');
+  for (const name of ['a', 'm']) await mesh.dispatch(name, 'takeMany', name, each, 'keep');
   await mesh.kill('c');
   await mesh.start('c');
-  assert.deepEqual(await mesh.tell('m', 'look'), { held: each, aborted: 0 });
+  assert.deepEqual(await mesh.dispatch('m', 'look'), { held: each, aborted: 0 });
   mesh.network.silence(around('m'));
-  await mesh.tell('b', 'takeMany', 'm', each, 'keep');
-  assert.deepEqual(await mesh.tell('m', 'look'), { held: 0, aborted: each });
-  assert.deepEqual(await mesh.tell('a', 'look'), { held: each, aborted: 0 });
+  await mesh.dispatch('b', 'takeMany', 'm', each, 'keep');
+  assert.deepEqual(await mesh.dispatch('m', 'look'), { held: 0, aborted: each });
+  assert.deepEqual(await mesh.dispatch('a', 'look'), { held: each, aborted: 0 });
 }
 
 async function waitForKilledHolder(mesh: Mesh, each: number): Promise<void> {
-  await mesh.tell('c', 'take', 'x');
-  const served = ['a', 'b'].map((name) => mesh.tell(name, 'queue', 'x', each));
+  await mesh.dispatch('c', 'take', 'x');
+  const served = ['a', 'b'].map((name) => mesh.dispatch(name, 'queue', 'x', each));
   await mesh.kill('c');
   await Promise.all(served);
 }
 
 async function lockNamesOnce(mesh: Mesh, count: number): Promise<void> {
-  await mesh.tell('a', 'takeMany', 'early', 0.1 * count, 'release');
-  const heap = await mesh.tell('a', 'heap');
+  await mesh.dispatch('a', 'takeMany', 'early', 0.1 * count, 'release');
+  const heap = await mesh.dispatch('a', 'heap');
   const locked = ['a', 'b'].map((name) =>
-    mesh.tell(name, 'takeMany', name, 0.45 * count, 'release'),
+    mesh.dispatch(name, 'takeMany', name, 0.45 * count, 'release'),
   );
   await mesh.kill('c');
   await Promise.all([mesh.start('c'), ...locked]);
-  const growth = (await mesh.tell('a', 'heap')) - heap;
+  const growth = (await mesh.dispatch('a', 'heap')) - heap;
   assert(growth < heapGrowthMax / 2, `The heap grew by ${growth} bytes`);
 }

@@ -40,15 +40,15 @@ export const scenarios: readonly MeshCase[] = [
     run: async (mesh) => {
       // The votes of a and c grant the lock. The claim of c then gets the vote of b.
       const heal = mesh.network.silence((from, to) => from === 'a' && to === 'b');
-      await mesh.tell('a', 'take', 'x');
-      void mesh.tell('c', 'take', 'x');
-      await mesh.tell('c', 'query');
+      await mesh.dispatch('a', 'take', 'x');
+      void mesh.dispatch('c', 'take', 'x');
+      await mesh.dispatch('c', 'query');
       await mesh.kill('c');
       heal();
       await sleep(1.2 * mesh.lease);
-      assert.deepEqual(await mesh.tell('a', 'look'), { held: 1, aborted: 0 });
-      await mesh.tell('a', 'release');
-      await mesh.tell('b', 'take', 'x');
+      assert.deepEqual(await mesh.dispatch('a', 'look'), { held: 1, aborted: 0 });
+      await mesh.dispatch('a', 'release');
+      await mesh.dispatch('b', 'take', 'x');
     },
   },
   {
@@ -56,22 +56,22 @@ export const scenarios: readonly MeshCase[] = [
     // The lease outlasts the time limit, so the case fails if b has to wait for an expiry.
     options: { lease: 600_000 },
     run: async (mesh) => {
-      await mesh.tell('a', 'take', 'x');
-      await mesh.tell('a', 'query');
+      await mesh.dispatch('a', 'take', 'x');
+      await mesh.dispatch('a', 'query');
       for (const waiter of ['c', 'b']) {
         mesh.post(waiter, 'take', 'x');
-        await mesh.tell(waiter, 'query');
+        await mesh.dispatch(waiter, 'query');
       }
       await mesh.kill('c');
       // A voter that has not yet seen the link close would still vote for c.
       for (const voter of ['a', 'b']) {
         await mesh.until(`${voter} has lost its link to c`, async () => {
-          const { voters } = await mesh.tell(voter, 'status');
+          const { voters } = await mesh.dispatch(voter, 'status');
           return voters.some(({ id, state }) => id === 'c' && state !== 'voting');
         });
       }
-      await mesh.tell('a', 'release');
-      await mesh.until('b holds', async () => (await mesh.tell('b', 'look')).held === 1);
+      await mesh.dispatch('a', 'release');
+      await mesh.until('b holds', async () => (await mesh.dispatch('b', 'look')).held === 1);
     },
   },
   loses('is stopped', (mesh) => mesh.stop('a')),
@@ -81,8 +81,8 @@ export const scenarios: readonly MeshCase[] = [
     name: 'a holder that closes hands over without waiting for its lease, and its process exits',
     options: { lease: 600_000 },
     run: async (mesh) => {
-      await mesh.tell('a', 'take', 'x');
-      await Promise.all([mesh.tell('b', 'take', 'x'), mesh.close('a')]);
+      await mesh.dispatch('a', 'take', 'x');
+      await Promise.all([mesh.dispatch('b', 'take', 'x'), mesh.close('a')]);
     },
   },
   {
@@ -90,23 +90,23 @@ export const scenarios: readonly MeshCase[] = [
     options,
     hasStateFiles: true,
     run: async (mesh) => {
-      await mesh.tell('a', 'take', 'x');
+      await mesh.dispatch('a', 'take', 'x');
       await Promise.all(mesh.names.map((name) => mesh.kill(name)));
       await Promise.all(['a', 'b'].map((name) => mesh.start(name, { clockOffsetMs: -600_000 })));
-      await mesh.tell('b', 'take', 'x');
+      await mesh.dispatch('b', 'take', 'x');
     },
   },
   {
     name: 'a unanimous mesh keeps its locks while a voter is down, and grants no new lock',
     options: { ...options, quorum: 'unanimous' },
     run: async (mesh) => {
-      await mesh.tell('a', 'take', 'x');
+      await mesh.dispatch('a', 'take', 'x');
       await mesh.kill('c');
-      assert.equal(await mesh.tell('b', 'attempt', 'y'), 'ERR_NO_QUORUM');
+      assert.equal(await mesh.dispatch('b', 'attempt', 'y'), 'ERR_NO_QUORUM');
       await sleep(mesh.lease);
       await mesh.start('c');
-      await mesh.tell('b', 'take', 'y');
-      assert.deepEqual(await mesh.tell('a', 'look'), { held: 1, aborted: 0 });
+      await mesh.dispatch('b', 'take', 'y');
+      assert.deepEqual(await mesh.dispatch('a', 'look'), { held: 1, aborted: 0 });
     },
   },
   {
@@ -116,9 +116,9 @@ export const scenarios: readonly MeshCase[] = [
     run: async (mesh) => {
       // The voters of x are a, b and d. The voters of y are a, c and e.
       await Promise.all([mesh.kill('b'), mesh.kill('d')]);
-      assert.equal(await mesh.tell('e', 'attempt', 'x'), 'ERR_NO_QUORUM');
-      await mesh.tell('e', 'take', 'y');
-      const { groups, state } = await mesh.tell('e', 'status');
+      assert.equal(await mesh.dispatch('e', 'attempt', 'x'), 'ERR_NO_QUORUM');
+      await mesh.dispatch('e', 'take', 'y');
+      const { groups, state } = await mesh.dispatch('e', 'status');
       const without = ['abd', 'bcd', 'bde'].map((group) => [...group]);
       assert.deepEqual(groups, { count: 10, quorate: 7, without });
       assert.equal(state, 'unready');
@@ -129,7 +129,7 @@ export const scenarios: readonly MeshCase[] = [
     options: { lease: 10_000 },
     start: (name) => ({ clockOffsetMs: { a: -1_100, b: 900 }[name] ?? 0 }),
     run: async (mesh) => {
-      await mesh.tellAll('cron');
+      await mesh.dispatchAll('cron');
       const first = Math.ceil(Date.now() / 1_000) + 1;
       // When the fastest clock has had all six fires, the slowest has had the first four.
       const due = [0, 1, 2, 3, 4, 5].flatMap((n) => namedJobs.map((job) => `${job} ${first + n}`));
@@ -150,13 +150,13 @@ export function crowd(seconds: number): MeshCase {
     options: { lease: 10_000 },
     run: async (mesh) => {
       const workHalf = async (): Promise<number> => {
-        await mesh.tellAll('work', 45);
+        await mesh.dispatchAll('work', 45);
         for (let second = 0; second < seconds; second += 4) {
           await sleep(2_000);
-          await mesh.tellAll('burst', 200);
+          await mesh.dispatchAll('burst', 200);
         }
         await mesh.finishWork();
-        return Math.max(...(await mesh.tellAll('heap')));
+        return Math.max(...(await mesh.dispatchAll('heap')));
       };
       const heap = await workHalf();
       const growth = (await workHalf()) - heap;
@@ -174,13 +174,16 @@ function keeps(what: string, [holder, waiter]: [string, string], fault: MeshCase
     members: holder === 'm' ? [holder, waiter] : [],
     options,
     run: async (mesh) => {
-      await mesh.tell(holder, 'take', 'x');
+      await mesh.dispatch(holder, 'take', 'x');
       mesh.post(waiter, 'take', 'x');
       await fault(mesh);
       await sleep(1.2 * mesh.lease);
-      assert.deepEqual(await mesh.tell(holder, 'look'), { held: 1, aborted: 0 });
-      await mesh.tell(holder, 'release');
-      await mesh.until(`${waiter} holds`, async () => (await mesh.tell(waiter, 'look')).held === 1);
+      assert.deepEqual(await mesh.dispatch(holder, 'look'), { held: 1, aborted: 0 });
+      await mesh.dispatch(holder, 'release');
+      await mesh.until(
+        `${waiter} holds`,
+        async () => (await mesh.dispatch(waiter, 'look')).held === 1,
+      );
     },
   };
 }
@@ -191,16 +194,16 @@ function loses(what: string, fault: (mesh: Mesh) => () => void): MeshCase {
     name: `a holder that ${what} loses its lock, and the table rejects its late write`,
     options,
     run: async (mesh) => {
-      await mesh.tell('a', 'take', 'x');
+      await mesh.dispatch('a', 'take', 'x');
       const heal = fault(mesh);
-      await mesh.tell('b', 'take', 'x');
-      assert.deepEqual(await mesh.tell('b', 'write'), [true]);
-      const look = mesh.tell('a', 'look');
+      await mesh.dispatch('b', 'take', 'x');
+      assert.deepEqual(await mesh.dispatch('b', 'write'), [true]);
+      const look = mesh.dispatch('a', 'look');
       heal();
       assert.equal((await look).held, 0, 'The lock has two holders');
-      assert.deepEqual(await mesh.tell('a', 'write'), [false]);
+      assert.deepEqual(await mesh.dispatch('a', 'write'), [false]);
       await mesh.converge();
-      assert.deepEqual(await mesh.tell('a', 'look'), { held: 0, aborted: 1 });
+      assert.deepEqual(await mesh.dispatch('a', 'look'), { held: 0, aborted: 1 });
     },
   };
 }

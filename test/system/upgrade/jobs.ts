@@ -19,13 +19,13 @@ export async function requireJobs(release: string, today: string): Promise<strin
   const plan = { members: ['member'], options: { lease }, isDirect: true, start };
   let summary = '';
   await Mesh.run(plan, async (mesh) => {
-    await mesh.tellAll('cron');
+    await mesh.dispatchAll('cron');
     const first = await nextFire(mesh, ['timed']);
     for (const name of mesh.names) {
       await mesh.close(name, lease);
       await mesh.start(name, { lockmesh: today });
       await mesh.converge();
-      await mesh.tell(name, 'cron');
+      await mesh.dispatch(name, 'cron');
       await nextFire(mesh, ['timed']);
     }
     const last = await nextFire(mesh, [...namedJobs, 'frequent']);

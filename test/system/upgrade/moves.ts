@@ -22,19 +22,19 @@ export async function requireMoves({ entry }: BuiltRelease): Promise<void> {
 }
 
 async function move(mesh: Mesh): Promise<void> {
-  await mesh.tellAll('work', callers);
+  await mesh.dispatchAll('work', callers);
   const [a, b] = [mesh.accessTo('a').url, mesh.accessTo('b').url];
   const options = { voters: { a, b, c: await mesh.add('c') } };
   const restart = async (id: string): Promise<void> => {
     await mesh.close(id, mesh.lease);
     await mesh.start(id, { options });
-    await mesh.tell(id, 'work', callers);
+    await mesh.dispatch(id, 'work', callers);
     await mesh.converge();
     await sleep(workMs);
   };
   const untilEpochs = (expected: number): Promise<void> => {
     return mesh.until(`all voters are in epoch ${expected}`, async () => {
-      const all = await Promise.all(mesh.names.map((id) => mesh.tell(id, 'status')));
+      const all = await Promise.all(mesh.names.map((id) => mesh.dispatch(id, 'status')));
       return all.every(({ epoch }) => epoch === expected);
     });
   };

@@ -46,7 +46,7 @@ export async function requireOldCliRefused(release: BuiltRelease): Promise<void>
   });
 }
 
-/** Only the CLI names the step, because a peer reads no objection from an observer. */
+/** Only the CLI names the step, because a peer reads no refusal from an observer. */
 export function requireCurrentCliRefused({ entry: library }: BuiltRelease): Promise<void> {
   return withMesh('a', async (mesh) => {
     await mesh.start('a', { library });
@@ -62,7 +62,7 @@ export function requireNoBootstrap({ entry: library }: BuiltRelease): Promise<vo
     await requireGrant(mesh, 'a');
     await Promise.all(['b', 'c'].map((id) => mesh.start(id)));
     await requireNoGrant(mesh, 'b', 'c');
-    assert(await mesh.processOf('a').tell('holds', 'x'), 'The old voter lost its lock');
+    assert(await mesh.processOf('a').dispatch('holds', 'x'), 'The old voter lost its lock');
     await mesh.processOf('a').close();
     await requireGrant(mesh, 'b');
   });
@@ -77,7 +77,10 @@ export function requireNoRecovery({ entry: library }: BuiltRelease): Promise<voi
     await Promise.all(['b', 'c'].map((id) => mesh.crash(id)));
     await Promise.all(['b', 'c'].map((id) => mesh.start(id)));
     await requireNoGrant(mesh, 'b', 'c');
-    assert(await mesh.processOf('a').tell('holds', 'x'), 'The old lock expired during the test');
+    assert(
+      await mesh.processOf('a').dispatch('holds', 'x'),
+      'The old lock expired during the test',
+    );
     await mesh.processOf('a').close();
     await requireGrant(mesh, 'b', 'x', 2 * options.lease);
   });
@@ -91,7 +94,7 @@ export function requireNoOldBootstrap({ entry: library }: BuiltRelease): Promise
     const rolledBack = { library, options: { voters: votersOf(mesh, 'abc') } };
     for (const id of 'ab') await mesh.restart(id, rolledBack);
     await requireNoGrant(mesh, 'a', 'b');
-    assert(await mesh.processOf('e').tell('holds', 'x'), 'The current mesh lost its lock');
+    assert(await mesh.processOf('e').dispatch('holds', 'x'), 'The current mesh lost its lock');
     await requireGrant(mesh, 'd', 'after');
   });
 }
@@ -107,7 +110,7 @@ export async function requireSingleRuns(refused: BuiltRelease, last: BuiltReleas
     ['new', 'old'],
   ] as const) {
     await withMesh('abc', async (mesh) => {
-      const fire = (id: string, due: number) => mesh.processOf(id).tell('fire', due);
+      const fire = (id: string, due: number) => mesh.processOf(id).dispatch('fire', due);
       await Promise.all([...'abc'].map((id) => mesh.start(id, { library: last.entry })));
       await mesh.start(first, setups[first]);
       await requireGrant(mesh, first, 'own');
@@ -116,7 +119,7 @@ export async function requireSingleRuns(refused: BuiltRelease, last: BuiltReleas
 
       await mesh.start(second, setups[second]);
       await requireNoGrant(mesh, second);
-      const warnings = (await mesh.processOf(second).tell('warnings')).join('\n');
+      const warnings = (await mesh.processOf(second).dispatch('warnings')).join('\n');
       assert.match(warnings, /two minor releases apart/);
 
       await mesh.processOf(first).close();
@@ -155,13 +158,13 @@ function votersOf(mesh: DoctorMesh, ids: string): Record<string, string> {
 }
 
 function requireGrant(mesh: DoctorMesh, id: string, name = 'x', msMax = grantMsMax): Promise<void> {
-  return until(`${id} gets a lock`, () => mesh.processOf(id).tell('take', name, lease), msMax);
+  return until(`${id} gets a lock`, () => mesh.processOf(id).dispatch('take', name, lease), msMax);
 }
 
 /** Repeats the calls, because a peer without a quorum rejects them before their timeout. */
 async function requireNoGrant(mesh: DoctorMesh, ...ids: string[]): Promise<void> {
   const end = performance.now() + refusedMs;
-  const ask = (id: string) => mesh.processOf(id).tell('take', 'x', lease);
+  const ask = (id: string) => mesh.processOf(id).dispatch('take', 'x', lease);
   await until('the refusal has lasted', async () => {
     const granted = await Promise.all(ids.map(ask));
     assert(!granted.includes(true), `${ids[granted.indexOf(true)]} got the lock`);
@@ -171,7 +174,7 @@ async function requireNoGrant(mesh: DoctorMesh, ...ids: string[]): Promise<void>
 
 async function requireUpgradeStep(mesh: DoctorMesh, ...ids: string[]): Promise<void> {
   for (const id of ids) {
-    const text = (await mesh.processOf(id).tell('warnings')).join('\n');
+    const text = (await mesh.processOf(id).dispatch('warnings')).join('\n');
     assert.match(text, upgradeStep, `${id} names no upgrade step in these warnings:\n${text}`);
   }
 }

@@ -10,7 +10,7 @@ export async function requireReports({ entry }: BuiltRelease): Promise<void> {
   const start = (name: string) => (name === 'a' ? {} : { lockmesh: pathToFileURL(entry).href });
   const plan = { members: ['member'], options: { lease: 5_000 }, isDirect: true, start };
   await Mesh.run(plan, async (mesh) => {
-    await mesh.tell('member', 'take', 'kept');
+    await mesh.dispatch('member', 'take', 'kept');
     for (const voter of mesh.voters) await requireReport(mesh, voter);
   });
 }

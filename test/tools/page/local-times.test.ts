@@ -20,7 +20,7 @@ test.each<[string, PeerWarning]>([
   ['a last attempt', schedules.failedWarning(run, { now: 1, afterRestart: 2 }, error)],
   ['an attempt with a retry', schedules.failedWarning(run, { now: 2, afterRestart: 2 }, error)],
   ['missed runs', schedules.missedWarning(job, at, at)],
-  ['a cold start', schedules.doubtfulWarning([{ job, due: at }])],
+  ['a cold start', schedules.possiblyMissedWarning([{ job, due: at }])],
   ['missing history', schedules.noHistoryWarning(run)],
   ['a hung run', schedules.hungWarning(run)],
   ['a skipped occurrence', singletons.skippedWarning(job, occurrence, 'overlap')],

@@ -2,12 +2,12 @@
 
 import type { PeerContext } from '../../driver/peer-context.ts';
 import type { Timer } from '../../runtime/runtime.ts';
-import { type DueRun, doubtfulWarning } from './schedule-warnings.ts';
+import { type DueRun, possiblyMissedWarning } from './schedule-warnings.ts';
 
 /** The warning is emitted once no job has been added for this long. */
 const quietMs = 1_000;
 
-export class DoubtfulRuns {
+export class PossiblyMissedRuns {
   readonly #context: PeerContext;
   readonly #runs: DueRun[] = [];
   #timer: Timer | undefined;
@@ -24,6 +24,7 @@ export class DoubtfulRuns {
 
   flush(): void {
     this.#timer?.cancel();
-    if (this.#runs.length > 0) this.#context.warner.warn(doubtfulWarning(this.#runs.splice(0)));
+    if (this.#runs.length > 0)
+      this.#context.warnings.warn(possiblyMissedWarning(this.#runs.splice(0)));
   }
 }

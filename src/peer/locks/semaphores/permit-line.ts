@@ -87,7 +87,7 @@ export class PermitLine implements CallHandler {
     const claim = this.#asking().next().value?.claims[0];
     if (claim === undefined || now < this.#refreshedAt + lastLeadMs) return;
     this.#refreshedAt = now;
-    core.driver.tell({ type: 'refresh', claim });
+    core.driver.dispatch({ type: 'refresh', claim });
   }
 
   withdraw(call: Call): void {

@@ -23,7 +23,7 @@ export async function joinMesh(options: PeerOptions): Promise<Peer> {
   const discovery = { ...resolved.discovery, desiredOptions, isCommand: true };
   const wrap = discovery.platform.hasUnlistedPeers ? offerOnlyListed : undefined;
   const peer = await startPeer({ ...resolved, discovery }, wrap);
-  warnOfOptions(options, resolved, (warning) => peerParts.get(peer)?.warner.warn(warning));
+  warnOfOptions(options, resolved, (warning) => peerParts.get(peer)?.warnings.warn(warning));
   return peer;
 }
 

@@ -503,17 +503,17 @@ async function removedLabel(cluster: Cluster): Promise<void> {
 }
 
 async function byName(cluster: Cluster): Promise<void> {
-  const tell = (name: string, count: number, command: string): Promise<void> => {
+  const rollOutStep = (name: string, count: number, command: string): Promise<void> => {
     return cluster.logbook.runStep(name, 'nothing', async () => {
       await rollOut(cluster, count, command);
       return { warnings: cacheWarnings };
     });
   };
-  await tell('kubectl apply, 3 pods', 3, apply(cluster, 'kubernetes-dns.yaml'));
-  await tell('3 → 8 pods', 8, `${scale}=8`);
-  await tell('an update of 8 pods', 8, `${setImage}=billing:2`);
-  await tell('8 → 1 pods', 1, `${scale}=1`);
-  await tell('an update of 1 pod', 1, 'rollout restart deployment/billing');
+  await rollOutStep('kubectl apply, 3 pods', 3, apply(cluster, 'kubernetes-dns.yaml'));
+  await rollOutStep('3 → 8 pods', 8, `${scale}=8`);
+  await rollOutStep('an update of 8 pods', 8, `${setImage}=billing:2`);
+  await rollOutStep('8 → 1 pods', 1, `${scale}=1`);
+  await rollOutStep('an update of 1 pod', 1, 'rollout restart deployment/billing');
 }
 
 function apply({ recipes }: Cluster, file: string): string {

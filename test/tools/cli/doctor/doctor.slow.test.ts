@@ -26,7 +26,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     await mesh.finds();
     for (const id of ['a', 'b', 'c', 'member']) {
       await mesh.restart(id);
-      await mesh.processOf(id).tell('ready');
+      await mesh.processOf(id).dispatch('ready');
     }
     await mesh.finds();
     const { stdout } = await mesh.doctor();
@@ -190,8 +190,8 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
 
   test('finds an event loop that was blocked', async ({ mesh }) => {
     await mesh.startReady('a', 'b', 'c');
-    await mesh.processOf('b').tell('acquire');
-    await mesh.processOf('b').tell('block', 1.5 * leaseMs);
+    await mesh.processOf('b').dispatch('acquire');
+    await mesh.processOf('b').dispatch('block', 1.5 * leaseMs);
     await mesh.finds(['! stall b', 'why', 'lost 1 lock']);
     await mesh.restart('b');
     await mesh.finds();
@@ -212,7 +212,7 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
     // Replace the directory with a file, so that even root cannot write into it.
     rmSync(place, { recursive: true });
     writeFileSync(place, '');
-    await mesh.processOf('a').tell('acquire');
+    await mesh.processOf('a').dispatch('acquire');
     await mesh.finds(['✕ state-file c', 'what', stateFile]);
     rmSync(place);
     await mesh.finds();

@@ -153,11 +153,11 @@ const keys: Readonly<Record<string, () => void>> = {
 };
 
 document.addEventListener('keydown', (event) => {
-  const act = keys[event.key];
+  const action = keys[event.key];
   const isTyping = event.target instanceof HTMLSelectElement;
-  if (act === undefined || isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (action === undefined || isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
-  act();
+  action();
   redraw();
 });
 
@@ -241,9 +241,9 @@ function toggle(id: string, onChange: (isOn: boolean) => void): void {
   });
 }
 
-function click(id: string, act: () => void): void {
+function click(id: string, action: () => void): void {
   byId(id).addEventListener('click', () => {
-    act();
+    action();
     redraw();
   });
 }
