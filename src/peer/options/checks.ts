@@ -1,7 +1,7 @@
 /**
  * Validates arguments and options. Each check returns the typed value, or throws an error that
  * states the valid values and the received value. An invalid call argument causes a `TypeError`
- * that names the action. An invalid `createPeer` option causes a `ConfigError` that names the
+ * that names the operation. An invalid `createPeer` option causes a `ConfigError` that names the
  * field.
  */
 
@@ -17,7 +17,7 @@ export type RawOptions = Readonly<Record<string, unknown>>;
 
 /** The size limit for one kind of name, and the wording of its errors. */
 export interface NameKind {
-  /** The action, which follows `Cannot` in an error message. */
+  /** The words that follow `Cannot` in an error message. */
   readonly operation: string;
   readonly what: string;
   /** Maximum length in UTF-8 bytes. */
