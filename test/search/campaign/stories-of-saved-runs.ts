@@ -1,5 +1,6 @@
 /** Stories of one job whose disk stalls, whose expression changes, or whose clock is wrong. */
 
+import assert from 'node:assert/strict';
 import type { Schedule, ScheduleOptions } from '../../../src/peer/api/schedule.ts';
 import { healthAfter } from '../../../src/peer/jobs/records/job-health.ts';
 import { peerParts } from '../../../src/peer/peer-parts.ts';
@@ -9,6 +10,7 @@ import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
 import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { DueRunCheck } from './due-run-check.ts';
+import { onFileOperation } from './file-operations.ts';
 import { isAlive } from './job-terms.ts';
 import { runFilesOf } from './saved-run-check.ts';
 
@@ -139,8 +141,9 @@ export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
     await job.atSecond(59);
     const before = job.starts.length;
     let calls = run.sim.random.pick([1, 2, 3, 4, 5, 6]);
-    const onCall = () => --calls === 0 && stall(run.ms(5, 15));
-    Object.assign(runFilesOf(run.sim) ?? {}, { onCall });
+    onFileOperation(runFilesOf(run.sim) ?? assert.fail('The story needs saved runs'), () => {
+      if (--calls === 0) stall(run.ms(5, 15));
+    });
     await job.atSecond(3);
     job.requireStarts(before + 1);
     await job.atSecond(35);
