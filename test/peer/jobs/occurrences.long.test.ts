@@ -148,6 +148,14 @@ describe('an occurrence identified by a string', () => {
     expect(runs).toEqual(['mail', 'mail@x']);
   });
 
+  test('uses the lock that it is named after, even if the name is ambiguous', async () => {
+    const { world, a, b, job } = await threeWithJob();
+    const lock = await world.run(a.acquire('job@x@y'));
+    expect(await job.fire([b], 'x@y')).toBe(0);
+    await world.run(lock.release());
+    expect(await job.fire([b], 'x@y')).toBe(1);
+  });
+
   test('may make its lock name as long as the limit allows', async () => {
     const { peers, job } = await threeWithJob();
     for (const end of 'xy') expect(await job.fire(peers, `${'ü'.repeat(509)}${end}`)).toBe(1);
