@@ -23,7 +23,7 @@ export class ClockBound {
   readonly #options: CoreOptions;
   readonly #voters: VoterSet;
   /** The clock value in each voter's latest frame, even if that frame closed the link. */
-  latestClocks: Map<PeerId, Stamp> = new Map();
+  readonly #latestClocks = new Map<PeerId, Stamp>();
 
   constructor(options: CoreOptions, voters: VoterSet) {
     this.#voters = voters;
@@ -44,7 +44,7 @@ export class ClockBound {
     if (theirs > bound) return { type: 'clock-ahead', peer, aheadMs: aheadMs(theirs, wall) };
     if (ours <= bound) return undefined;
     const isWithin = (voter: PeerId): boolean =>
-      (this.latestClocks.get(voter) ?? Infinity) <= bound;
+      (this.#latestClocks.get(voter) ?? Infinity) <= bound;
     if (!this.#voters.inForce.intersectsEveryQuorum(isWithin)) return undefined;
     return { type: 'clock-ahead', peer: id, aheadMs: aheadMs(ours, wall) };
   }
@@ -54,9 +54,9 @@ export class ClockBound {
    */
   remember(voter: PeerId, clock: Stamp): void {
     if (!this.#voters.has(voter)) return;
-    if (this.latestClocks.set(voter, clock).size <= this.#voters.all.length) return;
-    for (const peer of this.latestClocks.keys())
-      if (!this.#voters.has(peer)) this.latestClocks.delete(peer);
+    if (this.#latestClocks.set(voter, clock).size <= this.#voters.all.length) return;
+    for (const peer of this.#latestClocks.keys())
+      if (!this.#voters.has(peer)) this.#latestClocks.delete(peer);
   }
 
   /** Returns the greatest clock value that more than half of the voters have reached. */
@@ -64,7 +64,7 @@ export class ClockBound {
     const { id } = this.#options;
     const { voters } = this.#voters.inForce;
     const clocks = voters.map(
-      (voter) => (voter === id ? ours : this.latestClocks.get(voter)) ?? noStamp,
+      (voter) => (voter === id ? ours : this.#latestClocks.get(voter)) ?? noStamp,
     );
     return clocks.sort((a, b) => b - a)[Math.floor(voters.length / 2)] ?? noStamp;
   }
