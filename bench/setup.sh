@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs what the benchmark compares lockmesh with: Redis from Debian's packages, and the clients
-# from npm into bench/node_modules. Starts no server: the benchmark does, and ends it.
+# from npm into bench/packages. Starts no server: the benchmark does, and ends it.
 set -euo pipefail
-cd "$(dirname "$0")"
+cd "$(dirname "$0")/packages"
 
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 
