@@ -13,7 +13,7 @@ export class ListeningClock {
   /** How far this clock is behind the monotonic clock. */
   busyLagMs = 0;
   /** Busy time in the current turn that has been counted as listening time. */
-  countedMs = 0;
+  #countedMs = 0;
   readonly #countedMsMax: number;
 
   constructor(prepareTimeoutMs: number) {
@@ -26,12 +26,12 @@ export class ListeningClock {
 
   /** Records that the peer was busy or paused for `ms` milliseconds. */
   addBusyTime(ms: number): void {
-    const countedMs = Math.min(ms, this.#countedMsMax - this.countedMs);
-    this.countedMs += countedMs;
+    const countedMs = Math.min(ms, this.#countedMsMax - this.#countedMs);
+    this.#countedMs += countedMs;
     this.busyLagMs += ms - countedMs;
   }
 
   endTurn(): void {
-    this.countedMs = 0;
+    this.#countedMs = 0;
   }
 }
