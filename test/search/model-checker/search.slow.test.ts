@@ -1,16 +1,14 @@
 /** The search reports violations, and its optimizations lose no outcomes. */
 
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { mutantNamed } from '../mutation/mutants.ts';
 import { mutate } from '../mutation/mutate.ts';
-import { Thread } from '../mutation/thread.ts';
-import { Cores } from './cores.ts';
+import { Cores, loadNode } from './cores.ts';
 import type { Mesh } from './mesh.ts';
 import { change, claim, recordClaims, type Scope, scope } from './scope.ts';
 import { releaseScopes } from './scopes.ts';
 import { search } from './search.ts';
 import { StateTable } from './state-table.ts';
-import type { Result } from './traverse.ts';
 
 test.each([
   ['input-before-time', 'held-and-paused', 'is valid, but was lapsed'],
@@ -20,11 +18,9 @@ test.each([
   ['stolen-without-its-holder', 'steal', 'are both valid'],
   ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
 ])('kills the mutant %s in scope %s', async (mutant, name, failure) => {
-  const thread = new Thread('test/search/model-checker/search.ts', mutate(mutantNamed(mutant)));
-  onTestFinished(() => thread.close());
+  const cores = new Cores(await loadNode(mutate(mutantNamed(mutant))));
   const searched = releaseScopes.find((each) => each.name === name);
-  const result = await thread.call<Result>('search', [searched]);
-  expect(result.failure).toContain(failure);
+  expect(search(searched, { cores }).failure).toContain(failure);
 });
 
 test('prints the path to a violation', () => {
