@@ -91,6 +91,8 @@ async function prepare(): Promise<string> {
     assert(text.includes(before), `${file} no longer needs its upgrade step`);
     write(folder, file, text.replace(before, after));
   }
+  // The release's rule checks import simulator files that have left `src`.
+  reexport(folder, 'test/support/rule-checks/with-rules.ts', 'src/sim/index.ts');
   fillDist(folder);
   return folder;
 }
