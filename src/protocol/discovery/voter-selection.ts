@@ -210,8 +210,8 @@ function sharesZone(peer: Chosen, others: readonly Chosen[]): boolean {
 function closeness(peer: Chosen, others: readonly Chosen[]): number {
   const { note } = peer;
   if (note === null) return 0;
-  // Compare zones first, because virtual nodes in different zones may share a kernel. Earlier
-  // versions report only their machine, in `zone`.
+  // Compare zones first, because virtual nodes in different zones may share a kernel. A peer
+  // without a zone label reports only its machine, in `zone`.
   const isNear = (it: Note): boolean =>
     it.zone === note.zone || it.zone === note.machine || it.machine === note.zone;
   const near = others.flatMap((it) => (it === peer ? [] : (it.note ?? []))).filter(isNear);

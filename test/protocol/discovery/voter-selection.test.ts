@@ -110,7 +110,7 @@ describe('the first linked voter proposes', () => {
     ['a move to an unused machine', 'a:zone=x:on=1 b:zone=x:on=1 c', 'd:zone=x:on=2', 'a c d'],
     ['no move between unused machines', 'a:zone=x:on=1 b:zone=x:on=2 c', 'd:zone=x:on=3', null],
     ['unused zones, even on a shared kernel', 'a:on=1', 'b:zone=a:on=1 c:on=1 d:on=1', 'a c d'],
-    ['no peer on the machine of an older-version voter', 'a', 'b:on=a c d', 'a c d'],
+    ['no peer on the machine of a voter without a zone', 'a', 'b:on=a c d', 'a c d'],
     ['no move to an unproven peer, or within a zone', 'a b:zone=a c', 'd:zone=c e:new', null],
   ])('%s', (_what, voters, members, expected) => {
     expect(chooseTarget(candidatesOf(voters, members))?.voters.join(' ') ?? null).toBe(expected);
