@@ -14,7 +14,7 @@ test.each([
 });
 
 test('the key omits a field that only explains an error', () => {
-  expect(keyOf({ replies: [{ ahead: 1 }] })).toBe(keyOf({ replies: [{ ahead: 2 }] }));
+  expect(keyOf({ replies: [{ repliedAt: 1 }] })).toBe(keyOf({ replies: [{ repliedAt: 2 }] }));
 });
 
 test('the key covers a cycle of plain objects', () => {
