@@ -35,6 +35,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'test/system/recipes/simulated.ts',
     'test/tidy/example-runs.ts',
   ],
+  'runs the tests of the last release': ['test/system/upgrade/last-release.ts'],
   'names the entry points, but runs no simulation': [
     'test/peer/api/across-copies.long.test.ts',
     'test/tidy/api-examples.long.test.ts',
