@@ -82,8 +82,8 @@ async function keepsMaxHold(start: StartBatch, workMs: (order: number) => number
   deepStrictEqual({ started: sorted(started), lost }, { started: upTo(30), lost: [] });
 }
 
-/** Takes slow jobs through the gate, and returns the most that were recorded but not started. */
-async function mostRecorded(world: World, gate: StartGate): Promise<number> {
+/** Takes jobs through the gate, and returns the most that were recorded but not started. */
+async function mostRecorded(world: World, gate: StartGate, workMs: number): Promise<number> {
   let recorded = 0;
   let recordedMax = 0;
   const run = async (): Promise<void> => {
@@ -94,18 +94,18 @@ async function mostRecorded(world: World, gate: StartGate): Promise<number> {
     recorded -= 1;
     ticket.start();
     await null;
-    world.stall(30);
+    world.stall(workMs);
   };
-  await world.run(Promise.all(upTo(10).map(run)), 1_000);
+  await world.run(Promise.all(upTo(300).map(run)), 60_000);
   return recordedMax;
 }
 
 function casesOf(kind: string, start: StartBatch): Record<string, () => Promise<void>> {
   return {
     async [`a crash loses none of the slow ${kind} that have not started`]() {
-      deepStrictEqual(await lostInCrash(start, 30, 3), 0);
+      deepStrictEqual(await lostInCrash(start, 60, 3), 0);
     },
-    async [`a crash loses less than one group of quick ${kind}`]() {
+    async [`a crash loses less than one window of quick ${kind}`]() {
       const lost = await lostInCrash(start, 0, 86);
       ok(lost < 64, `${lost} runs were lost`);
     },
@@ -124,12 +124,12 @@ export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
   ...casesOf('schedules', schedules),
   ...casesOf('singleton calls', calls),
 
-  'slow schedules keep their maxHold in a group that was sized for quick ones': () =>
+  'slow schedules keep their maxHold in a window that was sized for quick ones': () =>
     keepsMaxHold(schedules, (order) => (order > 9 ? 100 : 0)),
 
   'slow withLock calls keep their maxHold in a batch': () => keepsMaxHold(locks, () => 100),
 
-  async 'a schedule starts even if a job in its group blocks beyond the lease'() {
+  async 'a schedule starts even if a job in its window blocks beyond the lease'() {
     const { world, a } = await meshOfThree({}, { isPaced: true });
     const started: number[] = [];
     const work: Work = (job) => world.stall(started.push(job) === 2 ? 11_000 : 0);
@@ -150,26 +150,39 @@ export const batchCases: Readonly<Record<string, () => Promise<void>>> = {
     ok(started.slice(0, 10).includes('urgent'), `${started}`);
   },
 
-  async 'a run that cannot be recorded holds up the next one only briefly'() {
+  async 'a waiting run gets a place only when a different run gives it up'() {
     const world = new World();
     const gate = new StartGate(world.runtime('a'));
-    gate.enter(0);
-    const { admitted } = gate.enter(0);
-    ok(admitted !== null);
-    await world.run(admitted, 40);
+    const stuck = gate.enter(0);
+    let isAdmitted = false;
+    const admitted = gate.enter(0).admitted?.then(() => {
+      isAdmitted = true;
+    });
+    await world.advance(hour);
+    ok(admitted && !isAdmitted, 'Waiting has added a place');
+    stuck.leave();
+    await world.run(admitted, 0);
+  },
+
+  async 'the window has as many places as runs fit into 50 ms, and one more'() {
+    const places = [];
+    for (const workMs of [0, 5, 30]) {
+      const world = new World();
+      places.push(await mostRecorded(world, new StartGate(world.runtime('a')), workMs));
+    }
+    deepStrictEqual(places, [64, 11, 2]);
   },
 
   async 'a job that blocks after its first await counts as slow'() {
     const world = new World();
-    deepStrictEqual(await mostRecorded(world, new StartGate(world.runtime('a'))), 1);
+    deepStrictEqual(await mostRecorded(world, new StartGate(world.runtime('a')), 60), 1);
   },
 
-  async 'a run that never starts does not enlarge the groups of a later batch'() {
+  async 'quick jobs do not enlarge the window of a later batch'() {
     const world = new World();
     const gate = new StartGate(world.runtime('a'));
-    gate.enter(0);
-    await world.advance(60_000);
-    deepStrictEqual(await mostRecorded(world, gate), 1);
+    await mostRecorded(world, gate, 0);
+    deepStrictEqual(await mostRecorded(world, gate, 60), 1);
   },
 };
 

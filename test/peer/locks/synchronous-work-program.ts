@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { closeSync } from 'node:fs';
 import { createPeer, type Lock, type Peer } from '../../../src/peer/index.ts';
-import { NodeRuntime } from '../../../src/peer/runtime/node-runtime.ts';
 import { takeOrders } from '../../support/parent.ts';
 
 type Work = (lock?: { readonly throwIfLost?: () => void } | null) => void;
@@ -87,15 +86,6 @@ const calls: Record<string, (peer: Peer, name: string, work: Work) => Promise<un
   ready: (peer, _, work) => peer.ready().then(() => work()),
 };
 
-/**
- * Makes the peer's clock count only the work, so that no write looks slow on a loaded machine. A
- * slow write admits further runs (rule 15.37), which an exit over TLS may fail to undo (rule 15.1).
- */
-function hideWaits(workedMs: () => number): void {
-  const startedAt = performance.now();
-  NodeRuntime.prototype.monotonic = () => startedAt + workedMs();
-}
-
 const setup = JSON.parse(process.argv[2] ?? '');
 const peer = await createPeer({ ...setup, logger: false });
 const losses: string[] = [];
@@ -152,7 +142,6 @@ const orders: InstanceOrders = {
       if (started.length === 1) (end === 'timer' ? setTimeout : setImmediate)(endProcess);
       Atomics.wait(cell, 0, 0, jobMs);
     };
-    if (end !== undefined && setup.tls) hideWaits(() => started.length * jobMs);
     const job = peer.singleton('message', work, { per: 'fire', remember: 60_000 });
     await Promise.all(ids.map((id) => job(id)));
     return started;
