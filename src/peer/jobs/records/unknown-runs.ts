@@ -1,7 +1,7 @@
 /**
- * Knows for which due times a different mesh may have started runs of which this mesh has no record
- * (rule 15.8). A voter that is cut off runs the jobs alone, for example, and its records end with
- * it. So do those of an old mesh that refuses the new peers after a change of the secret.
+ * Knows for which due times the records may be incomplete (rules 15.8 and 15.29). A voter that is
+ * cut off runs the jobs alone, for example, and its records end with it. So do those of an old mesh
+ * that refuses the new peers after a change of the secret.
  */
 
 import type { BootstrappedMesh, UnknownPeriod } from '../../../protocol/discovery/report.ts';
@@ -27,18 +27,26 @@ const periodsMax = 100;
 /** A call for an older due time is a backfill, which the application makes on purpose. */
 const lateMsMax = 600_000;
 
-/** It stores monotonic times, so that a clock correction cannot suspend the jobs. */
 export class UnknownRuns {
+  /** When this peer started. The public times are on the wall clock. */
+  readonly startedAt: number;
+  /**
+   * When the mesh was bootstrapped. Fixed voters never know: if a quorum of them restarts, they
+   * continue with the outdated records of the others, and a peer that starts later cannot tell.
+   */
+  foundedAt: number = Infinity;
+  /** Since when this peer has had a quorum, or `Infinity` while it has none. */
+  quorumSince: number = Infinity;
   readonly #clocks: Clocks;
-  #hasQuorum = false;
   /** Whether this peer has met an incompatible peer since it last had a quorum. */
   #isExcluded = false;
-  /** When the current mesh was bootstrapped. Fixed voters do not know. */
+  /** This time and the periods are monotonic, so that a clock correction cannot suspend jobs. */
   #formedAt = Infinity;
   #periods: readonly UnknownPeriod[] = [];
 
   constructor(clocks: Clocks) {
     this.#clocks = clocks;
+    this.startedAt = clocks.wall();
   }
 
   /** Returns the period that contains a due time, on the wall clock. */
@@ -61,17 +69,18 @@ export class UnknownRuns {
 
   /** Notes a peer that cannot link with this one, because its secret or version differs. */
   onIncompatible(): void {
-    if (!this.#hasQuorum) this.#isExcluded = true;
+    if (this.quorumSince === Infinity) this.#isExcluded = true;
   }
 
   /** @param mesh `null` if the peer has resigned */
   onMesh(mesh: BootstrappedMesh | null): void {
-    this.#formedAt = (mesh?.foundedAt ?? Infinity) - this.#offsetMs;
+    this.foundedAt = mesh?.foundedAt ?? Infinity;
+    this.#formedAt = this.foundedAt - this.#offsetMs;
     if (mesh?.unknownRuns) this.#add(this.#beforeMesh(shifted(mesh.unknownRuns, -this.#offsetMs)));
   }
 
   onQuorum(isPresent: boolean): void {
-    this.#hasQuorum = isPresent;
+    this.quorumSince = isPresent ? Math.min(this.quorumSince, this.#clocks.wall()) : Infinity;
     if (!isPresent) return;
     if (this.#isExcluded) this.#add(this.#exclusion);
     this.#isExcluded = false;

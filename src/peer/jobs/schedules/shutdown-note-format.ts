@@ -12,7 +12,7 @@ import { removedAfterMs } from './saved-runs.ts';
 export type Expectation = Pick<LastRun, 'missed' | 'next'>;
 
 /** A job that has run recently, or has never run. */
-interface NotedJob extends Expectation {
+export interface NotedJob extends Expectation {
   /** The name of the job's records, without the prefix. */
   readonly name: string;
   /** The latest due time that has started. */
