@@ -33,6 +33,7 @@ const pacing = {
 export interface Place {
   readonly storage?: Storage | null;
   readonly runDirectory?: Directory;
+  readonly localRunDirectory?: Directory;
   /** How far this host's wall clock is ahead of the world's wall clock. */
   readonly wallOffsetMs?: number;
   /** Observes each step of the peer's protocol cores. */
@@ -69,6 +70,7 @@ export class World {
       transport: this.network.join(machine),
       storage,
       runDirectory: place.runDirectory,
+      localRunDirectory: place.localRunDirectory,
       watcher,
       collector,
       standalonePeers: null,

@@ -7,7 +7,7 @@ import { onePeer } from '../../support/world.ts';
 import { hour, scheduleOn } from './schedule-on.ts';
 
 /** Starts a peer whose disk handles one call at a time. */
-async function setUp() {
+async function setUp(kind = 'runDirectory') {
   const files = new Map();
   const disk = { callMs: 0, calls: 0, isFull: false, last: Promise.resolve() };
   const later = (action) => {
@@ -27,7 +27,7 @@ async function setUp() {
     createDirectory: async () => {},
     flush: async () => {},
   };
-  const mesh = await onePeer({}, { runDirectory });
+  const mesh = await onePeer({}, { [kind]: runDirectory });
   const runtime = mesh.world.runtime('a');
   const setTimer = (ms, callback) => runtime.setTimer(ms, callback);
   const stall = () => {
@@ -56,6 +56,14 @@ test.each([
   expect(delays).toHaveLength(count);
   expect(Math.max(...delays)).toBeLessThan(2_300);
   expect(outcomes()).toEqual(Array(count).fill('succeeded'));
+});
+
+test('across hosts, all jobs run, and the first 1,000 are saved', async () => {
+  const { outcomes, peer, world } = await setUp('localRunDirectory');
+  const work = vi.fn();
+  for (let job = 0; job < 1_005; job++) peer.schedule(`job ${job}`, 60_000, work);
+  await world.advance(61_000);
+  expect([work.mock.calls.length, outcomes().length]).toEqual([1_005, 1_000]);
 });
 
 test('a stalled disk gets one call from a frequent job, and later its last run', async () => {
