@@ -73,7 +73,7 @@ function runNode(file: string, code: string, args = [file], variables = {}) {
 /** The first pattern that matches a TypeScript block selects the test that runs it. */
 const kinds = Object.entries({
   // test/system/recipes runs these with the real packages, and with work that can fail.
-  recipes: /'(fastify|prom-client)'|FROM billed|const run =|runOnce/,
+  recipes: /'(fastify|prom-client)'|INTO billed|const run =|runOnce/,
   // recipes/deploy.long.test.ts crashes a process that has this handler.
   crash: /uncaughtException/,
   // recipes/client-worker.long.test.ts runs this with a client that can fail.

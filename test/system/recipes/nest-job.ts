@@ -115,7 +115,7 @@ export function completeRuns(): Promise<void> {
         for (const fault of ['reload', 'reload', 'SIGKILL', 'SIGSTOP'] as const) {
           await meetRun(recipes, fault);
         }
-        await stopFully(recipes);
+        await stopFully(recipes, query);
         await judge(recipes, query);
       } catch (error) {
         const logs = await recipes.run(pm2, 'logs', '--nostream', '--err');
@@ -162,9 +162,9 @@ async function meetRun(recipes: Recipes, fault: Fault): Promise<void> {
 
 /**
  * The first stop misses a due time. The second one also loses the job history, as a full shutdown
- * across hosts does, so only the table prevents a repetition.
+ * across hosts does, so only the table prevents a repetition, or a run whose attempts are used up.
  */
-async function stopFully(recipes: Recipes): Promise<void> {
+async function stopFully(recipes: Recipes, query: Query): Promise<void> {
   await recipes.run(pm2, 'stop', 'billing');
   const missed = (notesOf(recipes, 'completed').at(-1)?.due ?? assert.fail()) + periodMs;
   await until('a due time has passed', () => Date.now() > missed);
@@ -174,10 +174,12 @@ async function stopFully(recipes: Recipes): Promise<void> {
   const { due } = await noted(recipes, 'completed', missed + periodMs);
   await recipes.run(pm2, 'stop', 'billing');
   rmSync(join(recipes.folder, '.billing-locks/runs'), { recursive: true });
+  const spent = due + periodMs;
+  await query(`INSERT INTO billed VALUES (to_timestamp(${spent / 1_000}), 11, false)`);
   await recipes.run(pm2, 'start', 'billing');
-  await until('catchUp calls the finished run again', () => {
-    return notesOf(recipes, 'called').filter((note) => note.due === due).length === 2;
-  });
+  const callsFor = (time: number) => notesOf(recipes, 'called').filter((it) => it.due === time);
+  await until('catchUp calls the finished run again', () => callsFor(due).length === 2);
+  await until('the run without attempts has failed', () => callsFor(spent).length >= 2);
   await recipes.run(pm2, 'delete', 'billing');
 }
 
