@@ -36,11 +36,11 @@ describe.each(Object.entries(starters))('%s', (_, start) => {
     expect([signal.aborted, warnings]).toEqual([false, []]);
   });
 
-  test('is aborted after 10 s', async () => {
+  test('is aborted after 7 s', async () => {
     const { world, a } = await meshOfThree();
     const { signal } = await startRun(world, a, start);
     const closed = a.close();
-    await world.advance(9_990);
+    await world.advance(6_990);
     expect(signal.aborted).toBe(false);
     await world.run(closed, 100);
     expect(signal.reason).toBeInstanceOf(PeerClosedError);

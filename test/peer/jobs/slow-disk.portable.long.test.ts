@@ -164,14 +164,14 @@ test('close() without a drain saves the backlog of a slow disk', async () => {
   expect(atClose).toEqual(Array(200).fill('succeeded'));
 });
 
-test('a stalled disk does not extend the 10 s that close() gives a running job', async () => {
+test('a stalled disk does not extend the 7 s that close() gives a running job', async () => {
   const { peer, stall, world } = await setUp();
   const { open: finish, opened } = gate();
   void peer.schedule('job', hour, () => opened).run();
   await world.advance(100);
   stall();
   void peer.close();
-  await world.advance(7_000);
+  await world.advance(4_000);
   finish();
   await world.advance(2_900);
   expect(peer.status().state).toBe('closing');
