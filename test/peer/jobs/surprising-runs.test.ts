@@ -39,18 +39,19 @@ function runsIn2027(when) {
 }
 
 test.each([
-  ['0 9 1-7 * MON', 124, 1],
-  ['0 0 9 1-7 * monday', 124, 1],
-  ['0 9 1-7 * +MON', 12, 0],
-  ['0 9 * February Saturday-Sunday', 8, 0],
-  ['0 9 1 JANUARY,september ?', 2, 0],
-  ['0 9 ? * Monday#1 *', 12, 0],
-  ['@monthly', 11, 0],
-])('%s runs %d times after New Year 2027, with %d warnings', async (when, runs, count) => {
-  const mesh = await onePeer();
-  const { warnings } = scheduleOn(mesh, when);
-  await mesh.world.advance(30_000);
+  ['0 9 1-7 * +MON', 12],
+  ['0 9 * February Saturday-Sunday', 8],
+  ['0 9 1 JANUARY,september ?', 2],
+  ['0 9 ? * Monday#1 *', 12],
+  ['@monthly', 11],
+])('%s runs %d times after New Year 2027', (when, runs) => {
   expect(runsIn2027(when)).toBe(runs);
-  const warning = { type: 'job-time', message: expect.stringMatching(/as \+MON\./i) };
-  expect(warnings()).toMatchObject(Array(count).fill(warning));
 });
+
+test.each(['0 9 1-7 * MON', '0 0 9 ? * 2', '0 9-5 * * *'])(
+  'schedule() rejects %s',
+  async (when) => {
+    const { peer } = await onePeer();
+    expect(() => peer.schedule('job', when, () => {})).toThrow(`"${when}" is ambiguous`);
+  },
+);

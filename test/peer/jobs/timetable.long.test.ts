@@ -1,7 +1,6 @@
 /** The due times of a schedule, including when daylight saving time starts or ends. */
 
 import { describe, expect, test } from 'vitest';
-import { ambiguityOf } from '../../../src/peer/jobs/schedules/cron-dialects.ts';
 import { timetableOf } from '../../../src/peer/jobs/schedules/timetable.ts';
 
 function dueTimes(when: string | number, zone: string | undefined, from: string, count: number) {
@@ -40,7 +39,7 @@ test.each([
     '15,45 0-3 * * *',
     '30 2 * * *',
     '0 0 L * *',
-    '0 0 31 * 5',
+    '0 0 31 * +5',
     '0 0 29 2 *',
   ];
   for (const text of texts) {
@@ -191,7 +190,7 @@ test.each([
   expectDue('0 9 1 7 *', zone, thursday, expected);
 });
 
-test.each(['0 20 4 ? * 1', '20 4 ? * 1', '0 20 4 5,12 * ?', '20 4 5,12 * ?'])(
+test.each(['0 20 4 ? * MON', '20 4 ? * MON', '0 20 4 5,12 * ?', '20 4 5,12 * ?'])(
   '%j is not read as an AWS expression',
   (when) => expectDue(when, undefined, thursday, '01-05T04:20:00 01-12T04:20:00'),
 );
@@ -221,29 +220,81 @@ test.each([
   expect(call).toThrow(words);
 });
 
-describe('a numeric weekday combined with ?', () => {
+describe('an ambiguous expression', () => {
+  /** Returns the forms that the error suggests: the quoted strings after the received one. */
+  function formsFor(when: string, reason: string): string[] {
+    let message = '';
+    try {
+      timetableOf(when, undefined, 0);
+    } catch (error) {
+      expect(error).toBeInstanceOf(TypeError);
+      message = String(error);
+    }
+    expect(message).toContain(`"${when}" is ambiguous`);
+    expect(message).toContain(reason);
+    return [...message.matchAll(/"(.+?)"/g)].slice(1).map(([, form = '']) => form);
+  }
+
+  function expectMeanings(forms: readonly string[], meanings: readonly string[]): void {
+    const timesOf = (when: string) => dueTimes(when, undefined, thursday, 24);
+    expect(forms.map(timesOf)).toEqual(meanings.map(timesOf));
+  }
+
   test.each([
-    ['0 0 9 ? * 2', '2 as Tuesday', 'TUE', 'MON'],
-    ['0 9 ? * 1-5', '1 as Monday and 5 as Friday', 'MON-FRI', 'SUN-THU'],
-    ['0 0 9 ? * WED,7', '7 as Sunday', 'WED,SUN', 'WED,SAT'],
-    ['0 0 9 ? * 6#3', '6 as Saturday', 'SAT#3', 'FRI#3'],
-    ['0 0 9 ? * 6L', '6 as Saturday', 'SATL', 'FRIL'],
-    ['0 0 9 ? * 2/3', '2 as Tuesday', 'TUE/3', 'MON/3'],
-    ['0 0 9 ? * 7/2', '7 as Sunday', 'SUN', 'SAT'],
-    ['0 0 9 ? * 0-7', '0 as Sunday and 7 as Sunday', 'SUN-SAT', undefined],
-  ])('in %j is reported: %s', (when, reading, names, quartzNames) => {
-    const message = ambiguityOf(when);
-    expect(message).toContain(`reads ${reading},`);
-    expect(message).toContain(`as ${names} to keep`);
-    expect(message?.match(/as (\S+) to match Quartz/)?.[1]).toBe(quartzNames);
-    const rewritten = when.replace(/\S+$/, names);
-    expect(ambiguityOf(rewritten)).toBeNull();
-    const times = dueTimes(when, undefined, thursday, 8);
-    expect(dueTimes(rewritten, undefined, thursday, 8)).toEqual(times);
+    ['0 0 9 ? * 2', 'TUE', 'MON'],
+    ['0 9 ? * 1-5', 'MON-FRI', 'SUN-THU'],
+    ['0 0 9 ? * WED,7', 'WED,SUN', 'WED,SAT'],
+    ['0 0 9 ? * 6#3', 'SAT#3', 'FRI#3'],
+    ['0 0 9 ? * 6L', 'SATL', 'FRIL'],
+    ['0 0 9 ? * 2/3', 'TUE,FRI', 'MON,THU'],
+    ['0 0 9 ? * 7/2', 'SUN', 'SAT'],
+    ['0 0 9 ? * 6-2', 'SAT-TUE', 'FRI-MON'],
+  ])('such as %j is rejected, with a form for %s and one for %s', (when, spring, quartz) => {
+    expectMeanings(formsFor(when, 'Quartz'), [`0 9 * * ${spring}`, `0 9 * * ${quartz}`]);
   });
 
-  test.each(['0 9 * * 1', '0 9 ? * 2 *', '0 0 9 1 * ?', '0 0 9 ? * */2', '@daily', 60_000, null])(
-    'is not reported for %j',
-    (when) => expect(ambiguityOf(when)).toBeNull(),
-  );
+  test.each([
+    ['0 9 1-7 * MON', '0 9 * * MON#1', '0 9 1-7 * *', '0 9 * * 1'],
+    ['0 0 9 8-14 * friday', '0 9 * * FRI#2', '0 9 8-14 * *', '0 9 * * 5'],
+    ['0 9 */1 * SAT-MON', '0 9 * * 0,1,6', '0 9 * * *', '0 9 * * 0,1,6'],
+    ['0 9 1-31 * 5L', '0 9 * * 5L', '0 9 * * *', '0 9 * * 5L'],
+    ['0 9 L * 0-6', '0 9 L * *', '0 9 L * *', '0 9 * * *'],
+  ])('such as %j is rejected, with forms for both day fields and for each', (when, ...meanings) => {
+    expectMeanings(formsFor(when, 'Unix cron'), meanings);
+  });
+
+  test.each([
+    ['0 9-5 * * 1-5', '9-17', '0-5,9-23'],
+    ['0 0 12-1 * * *', '12,13', '0,1,12-23'],
+    ['0 08-04/3 * * ? *', '8,11,14', '2,8,11,14,17,20,23'],
+    ['0 0 7,9-1,11-3 ? * MON *', '7,9-15', '0-3,7,9-23'],
+  ])('such as %j is rejected, with the hours %s and %s', (when, ...hours) => {
+    const withHours = (field: string) => `0 ${field} * * *`;
+    expectMeanings(formsFor(when, '12-hour').map(withHours), hours.map(withHours));
+  });
+
+  test('gets all of its corrections in one error', () => {
+    expect(formsFor('0 9-5 1 * MON', '12-hour')).toEqual(
+      expect.arrayContaining(['9-17', '0 9-5 1 * +MON']),
+    );
+  });
+});
+
+test.each([
+  '0 9 * * 1',
+  '0 9 ? * 2 *',
+  '0 0 9 1 * ?',
+  '0 0 9 ? * */2',
+  '0 0 9 ? * MON#2',
+  '0 0 9 ? * 0-4',
+  '0 0 9 ? * 1-7',
+  '0 9 1-31 * 0-6',
+  '0 9 */1 * */1',
+  '0 13-5 * * *',
+  '0 9-0 * * *',
+  '0 9-12 * * *',
+  '9-5 9-5 9 9-5 9-5 *',
+  '@daily',
+])('%j has only one meaning, and is accepted', (when) => {
+  expect(dueTimes(when, undefined, thursday, 1)).toHaveLength(1);
 });

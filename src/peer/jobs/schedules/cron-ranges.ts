@@ -35,6 +35,20 @@ export function splitWrappingRanges({ pattern, sunday }: CronExpression): CronEx
   return { pattern: split.join(' '), sunday };
 }
 
+/** @returns why a range of hours may not be meant to wrap and what to write instead, or `null` */
+export function hourAmbiguityOf(expression: CronExpression): string | null {
+  const hoursOf = ({ pattern }: CronExpression): string => pattern.split(/\s+/).at(-4) ?? '';
+  // A 12-hour clock has no hour 0, so 9-0 can only end at midnight.
+  const daytime = hoursOf(expression).replace(/(\d+)-(\d+)/g, (text, from, to) =>
+    0 < +to && +to < +from && +from <= 12 ? `${from}-${+to + 12}` : text,
+  );
+  if (daytime === hoursOf(expression)) return null;
+  return (
+    `The hours may be on a 12-hour clock. Write them as "${daytime}" to end after noon, ` +
+    `or as "${hoursOf(splitWrappingRanges(expression))}" to continue past midnight`
+  );
+}
+
 function splitRange(text: string, field: Field): string {
   const { min, max, period } = field;
   const [first = '', last = '', stepText] = text.split(/[-/]/);
