@@ -10,6 +10,7 @@ import { answered, observable } from '../../support/observed-mesh.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { lastRelease, unpack } from '../../support/released.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
+import { play } from './interval-cases.ts';
 import { due, JobWorld } from './job-world.ts';
 import { dayMs } from './recorded-job.ts';
 import { scheduleOn } from './schedule-on.ts';
@@ -125,4 +126,17 @@ test('an occurrence runs once if the upgrade also adds the due time', async () =
   await world.advance(due + 60_002 - job.wall);
   expect(await job.fire(peers.slice(0, 1))).toBe(1);
   expect(await job.fire(peers.slice(1), due + 60_000)).toBe(0);
+});
+
+test('interval timers lose no run beside an old peer, and agree once it stops', async () => {
+  const { world, peers } = await meshOf(openOld, openPeer, openPeer);
+  const mixed = '+a0 +b20 +c40 a60 b80 c100 a120 b140 c160 a180 b200 c220';
+  const runs = await play(world, peers, `${mixed} b260 c280 b320 c340`);
+  expect(runs).toBe('a60 b80 c100 a120 b140 c160 a180 b200 c220 b320');
+});
+
+test('cron calls run once each while old and new peers take turns', async () => {
+  const { world, peers } = await meshOf(openOld, openPeer, openPeer);
+  const steps = 'b0 a1 c2 b60 a61 c62 b120 a121 c122 a180 b181 c182 c240 a241 b242';
+  expect(await play(world, peers, steps)).toBe('b0 b60 b120 a180 c240');
 });
