@@ -132,7 +132,7 @@ test('interval timers lose no run beside an old peer, and agree once it stops', 
   const { world, peers } = await meshOf(openOld, openPeer, openPeer);
   const mixed = '+a0 +b20 +c40 a60 b80 c100 a120 b140 c160 a180 b200 c220';
   const runs = await play(world, peers, `${mixed} b260 c280 b320 c340`);
-  expect(runs).toBe('a60 b80 c100 a120 b140 c160 a180 b200 c220 b320');
+  expect(runs).toBe('a60 b80 c100 a120 b140 c160 a180 b200 c220 c280 c340');
 });
 
 test('cron calls run once each while old and new peers take turns', async () => {

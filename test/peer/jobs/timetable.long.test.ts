@@ -258,9 +258,10 @@ describe('an ambiguous expression', () => {
     ['0 0 9 8-14 * friday', '0 9 * * FRI#2', '0 9 8-14 * *', '0 9 * * 5'],
     ['0 9 */1 * SAT-MON', '0 9 * * 0,1,6', '0 9 * * *', '0 9 * * 0,1,6'],
     ['0 9 1-31 * 5L', '0 9 * * 5L', '0 9 * * *', '0 9 * * 5L'],
+    ['0 9 1-7 * */3', '0 9 * * 0#1,3#1,6#1', '0 9 1-7 * *', '0 9 * * 0,3,6'],
     ['0 9 L * 0-6', '0 9 L * *', '0 9 L * *', '0 9 * * *'],
   ])('such as %j is rejected, with forms for both day fields and for each', (when, ...meanings) => {
-    expectMeanings(formsFor(when, 'Unix cron'), meanings);
+    expectMeanings(formsFor(when, 'must both match'), meanings);
   });
 
   test.each([
