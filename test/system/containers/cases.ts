@@ -2,6 +2,7 @@
 
 import type { Cases } from '../../support/run-cases.ts';
 import { composeEvents, outsideProduction, untouchedCompose, withoutVolume } from './compose.ts';
+import { crashingJob } from './crashing-job.ts';
 import { kubernetesEvents } from './kubernetes.ts';
 
 export const cases: Cases = {
@@ -10,4 +11,5 @@ export const cases: Cases = {
   'without a volume, other containers start, and their overlap is detected': outsideProduction,
   'Compose has no overlap through deploys, crashes and a network fault': composeEvents,
   'Kubernetes has no overlap through deploys, crashes and a hung voter': kubernetesEvents,
+  'Kubernetes retries a job that crashes the only replica': crashingJob,
 };

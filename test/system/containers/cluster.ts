@@ -19,10 +19,22 @@ const controllers = [
   'serviceaccount',
 ];
 
-/** @param images are copied from Docker, so that the kubelet pulls nothing */
+let starting: Promise<void> | undefined;
+
+/**
+ * Starts the cluster, unless an earlier case has.
+ *
+ * @param images are copied from Docker, so that the kubelet pulls nothing
+ */
 export async function startCluster(images: readonly string[]): Promise<void> {
+  starting ??= startDaemons();
+  await starting;
+  await copyImages(images);
+}
+
+async function startDaemons(): Promise<void> {
   mkdirSync(`${directory}/cni`, { recursive: true });
-  await Promise.all([startControlPlane(), startRuntime(images), createNetwork()]);
+  await Promise.all([startControlPlane(), startRuntime(), createNetwork()]);
   save('kubelet.json', {
     apiVersion: 'kubelet.config.k8s.io/v1beta1',
     kind: 'KubeletConfiguration',
@@ -75,7 +87,7 @@ async function startControlPlane(): Promise<void> {
   startDaemon('kube-controller-manager', { ...client, controllers, 'root-ca-file': ca }, directory);
 }
 
-async function startRuntime(images: readonly string[]): Promise<void> {
+async function startRuntime(): Promise<void> {
   const config = `version = 2
 root = "${directory}/containerd"
 state = "/run/cri"
@@ -90,8 +102,12 @@ cni = { bin_dir = "${sandbox}/debian/usr/lib/cni", conf_dir = "${directory}/cni"
   await waitFor('containerd', `test -S ${criSocket}`);
   const pause = 'ENTRYPOINT ["/bin/sleep", "86400"]';
   await sh(`tar -C ../image -c bin | docker import --change '${pause}' - pause:1`);
+  await copyImages(['pause:1']);
+}
+
+async function copyImages(images: readonly string[]): Promise<void> {
   const load = `ctr --address ${criSocket} --namespace k8s.io images import -`;
-  await sh(`docker save pause:1 ${images.join(' ')} | ${load}`);
+  await sh(`docker save ${images.join(' ')} | ${load}`);
 }
 
 async function createNetwork(): Promise<void> {
