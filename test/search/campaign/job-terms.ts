@@ -26,6 +26,7 @@ export type JobGoal =
   | 'a record from a wrong clock was ignored'
   | 'a paused writer resumed after a later save'
   | 'a run was restored beside a truncated file'
+  | 'a start window was full'
   | 'a stop took an attempt back'
   | 'an attempt began beside paused work'
   | 'an attempt followed a crash'
@@ -73,4 +74,11 @@ export function isAlive(sim: Sim, { id, peer }: Pick<SimProcess, 'id' | 'peer'>)
 
 export function reach(sim: Sim, goal: JobGoal, isReached: boolean): void {
   if (isReached) sim.sometimes(goal);
+}
+
+/** Returns a daily cron expression that is next due in about 15 s. */
+export function dailySoon(sim: Sim): { readonly due: number; readonly when: string } {
+  const due = Math.ceil(sim.node(0).clock.wall / 1_000) * 1_000 + 15_000;
+  const at = new Date(due);
+  return { due, when: `${at.getUTCSeconds()} ${at.getUTCMinutes()} ${at.getUTCHours()} * * *` };
 }

@@ -23,6 +23,7 @@ import { storiesOfPermits } from './stories-of-permits.ts';
 import { deployedResults, storiesOfResults } from './stories-of-results.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
 import { deployedSchedules, storiesOfSchedules } from './stories-of-schedules.ts';
+import { storiesOfStartWindows } from './stories-of-start-windows.ts';
 import { storiesOfStops } from './stories-of-stops.ts';
 import { storiesOfSurvivors } from './stories-of-survivors.ts';
 import { storiesOfTakeover } from './stories-of-takeover.ts';
@@ -65,6 +66,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1 / 4, storiesOfFounding],
   [1 / 4, deployedResults],
   [1, deployedSchedules],
+  [1 / 4, storiesOfStartWindows],
   [1, storiesOfKubernetes],
   [1, storiesOfUnlistedPeers],
   [1, storiesOfTakeover],
