@@ -27,6 +27,8 @@ export type JobGoal =
   | 'a paused writer resumed after a later save'
   | 'a run was restored beside a truncated file'
   | 'a start window was full'
+  | 'a retry followed a full crash'
+  | 'a crash loop reached its limit'
   | 'a stop took an attempt back'
   | 'an attempt began beside paused work'
   | 'an attempt followed a crash'

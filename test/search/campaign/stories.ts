@@ -19,6 +19,7 @@ import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
 import { storiesOfLastingFaults } from './stories-of-lasting-faults.ts';
 import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
+import { storiesOfOwnDisks } from './stories-of-own-disks.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
 import { deployedResults, storiesOfResults } from './stories-of-results.ts';
 import { storiesOfRollouts } from './stories-of-rollouts.ts';
@@ -66,6 +67,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1 / 4, storiesOfFounding],
   [1 / 4, deployedResults],
   [1, deployedSchedules],
+  [1, storiesOfOwnDisks],
   [1 / 4, storiesOfStartWindows],
   [1, storiesOfKubernetes],
   [1, storiesOfUnlistedPeers],
