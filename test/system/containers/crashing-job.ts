@@ -13,7 +13,8 @@ const kubectl = `kubectl --namespace=${namespace}`;
 const job = `const { appendFileSync, existsSync } = await import('node:fs');
 function work({ attempt, due }) {
   const isFirst = !existsSync('/probe/attempts');
-  appendFileSync('/probe/attempts', JSON.stringify({ attempt, due, pod: process.env.HOSTNAME }) + '\\n');
+  const line = JSON.stringify({ attempt, due, pod: process.env.HOSTNAME });
+  appendFileSync('/probe/attempts', line + '\\n');
   if (isFirst) process.reallyExit(137);
 }
 peer.schedule('report', '* * * * *', work, { retries: 2 });
