@@ -26,6 +26,8 @@ interface Flow {
   readonly target: Socket;
   /** What has not been delivered. As in TCP, silence delays bytes, and never leaves a gap. */
   readonly backlog: Buffer[];
+  /** Number of chunks that are still delayed, and have not reached the backlog. */
+  delayed: number;
 }
 
 export class Network {
@@ -33,17 +35,20 @@ export class Network {
   readonly #flows = new Set<Flow>();
   readonly #silences = new Set<Directions>();
   readonly #onFault: OnFault;
+  readonly #delayMs: number;
 
-  constructor(onFault: OnFault) {
+  /** @param roundTripMs is added to every connection, half in each direction */
+  constructor(onFault: OnFault, roundTripMs = 0) {
     this.#onFault = onFault;
+    this.#delayMs = roundTripMs / 2;
   }
 
   /** @returns the URL by which the process `from` reaches `port` of the process `to` */
   async proxy(from: string, to: string, port: number): Promise<string> {
     const server = createServer({ noDelay: true }, (near) => {
       const far = connect({ host: '127.0.0.1', port, noDelay: true });
-      this.#forward({ from, to, source: near, target: far, backlog: [] });
-      this.#forward({ from: to, to: from, source: far, target: near, backlog: [] });
+      this.#forward({ from, to, source: near, target: far, backlog: [], delayed: 0 });
+      this.#forward({ from: to, to: from, source: far, target: near, backlog: [], delayed: 0 });
     });
     this.#servers.push(server);
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -84,9 +89,15 @@ export class Network {
 
   #forward(flow: Flow): void {
     this.#flows.add(flow);
-    flow.source.on('data', (bytes: Buffer) => {
+    const arrive = (bytes: Buffer): void => {
+      flow.delayed--;
       flow.backlog.push(bytes);
       this.#deliver(flow);
+    };
+    flow.source.on('data', (bytes: Buffer) => {
+      flow.delayed++;
+      if (this.#delayMs === 0) arrive(bytes);
+      else setTimeout(arrive, this.#delayMs, bytes);
     });
     flow.source.on('error', () => {}); // 'close' follows
     flow.source.on('close', () => this.#deliver(flow));
@@ -96,7 +107,7 @@ export class Network {
     const { from, to, source, target, backlog } = flow;
     for (const isSilent of this.#silences) if (isSilent(from, to)) return;
     for (const bytes of backlog.splice(0)) if (target.writable) target.write(bytes);
-    if (!source.destroyed) return;
+    if (!source.destroyed || flow.delayed > 0) return;
     target.end();
     this.#flows.delete(flow);
   }
