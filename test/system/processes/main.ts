@@ -15,6 +15,8 @@ import { times } from './discovery/fleet.ts';
 import { deployments } from './discovery/kubernetes.ts';
 import { ordinaryDay } from './discovery/ordinary-day.ts';
 import { setUps } from './discovery/set-ups.ts';
+import { jobComparison } from './job-comparison/comparison.ts';
+import { scenarioCount } from './job-comparison/scenarios.ts';
 import { jobWeek } from './job-week.ts';
 import { manyJobs } from './many-jobs.ts';
 import { Mesh, type MeshCase } from './mesh.ts';
@@ -32,6 +34,7 @@ Usage: npm run test:faults -- [FLAG…]
                   scenarios: single faults with a known outcome
                   changes: all kinds of lock, while the voters change 100 times
                   jobs: a week of a nightly job, and 5,000 jobs that are due at once
+                  job-comparison: batches of jobs under faults, next to the last release
                   busy: a service with a saturated thread pool, through restarts
                   scale: large meshes, simulated and real
                   discovery: instances that come and go, behind a real DNS server
@@ -44,7 +47,8 @@ Usage: npm run test:faults -- [FLAG…]
   --seed N        seeds the faults and the calls (default: random)
   --list          prints the names of the cases of the suite
   --only TEXT     runs the cases whose name contains the text
-  --little        runs changes, scale and crowd in sizes that take seconds
+  --little        runs changes, job-comparison, scale and crowd in sizes that take seconds
+  --scenario N    runs only this scenario of job-comparison
   --defaults      runs discovery with the default lease and discoveryDelay
   --last-release  runs busy on the last release, for comparison
   --verbose       prints the log of each peer of discovery, ordinary-day and crowd
@@ -57,6 +61,7 @@ const options = {
   defaults: { type: 'boolean' },
   'last-release': { type: 'boolean' },
   little: { type: 'boolean' },
+  scenario: { type: 'string' },
   seconds: { type: 'string' },
   seed: { type: 'string', default: String(randomInt(1e6)) },
   suite: { type: 'string', default: 'random' },
@@ -103,6 +108,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     ['scenarios', scenarios.map(real)],
     ['changes', [real(changes(little ? 10 : 100))]],
     ['jobs', [jobWeek(1), jobWeek(2), { ...real(manyJobs), isHeavy: true }]],
+    ['job-comparison', [jobComparison(seed, scenarioNumbers(values.scenario, suite, little))]],
     ['busy', [busyService(releaseOf(values['last-release'], suite))]],
     ['scale', [...simulatedScale(size), ...realScale(size).map(real)]],
     ['discovery', discoveryCases(plan)],
@@ -121,6 +127,13 @@ function releaseOf(isWanted: boolean | undefined, suite: string): Release | unde
   if (!isWanted) return undefined;
   assert(suite === 'busy', `The suite ${suite} runs only the current code. Remove --last-release`);
   return lastRelease;
+}
+
+function scenarioNumbers(text: string | undefined, suite: string, isLittle = false): number[] {
+  if (text === undefined)
+    return Array.from({ length: isLittle ? 2 : scenarioCount }, (_, at) => at + 1);
+  assert(suite === 'job-comparison', `The suite ${suite} has no numbered scenarios. Use --only`);
+  return [wholeNumber('--scenario', text, [1, scenarioCount])];
 }
 
 function wholeNumber(flag: string, text: string, [min, max]: [number, number]): number {
