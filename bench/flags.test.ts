@@ -102,6 +102,14 @@ describe('flags of the permits suite', () => {
   });
 });
 
+describe('flags of the batches suite', () => {
+  test('default to one round of everything, unless --rounds asks for more', () => {
+    const measures = ['idle', 'busy', 'link25', 'link120'];
+    expect(parseFlags(['--suite', 'batches'])).toMatchObject({ measures, rounds: 1 });
+    expect(parseFlags(['--suite', 'batches', '--rounds', '3'])).toMatchObject({ rounds: 3 });
+  });
+});
+
 describe('flags of the service suite', () => {
   test('default to three rounds of 300 pairs, in all settings and systems', () => {
     expect(parseFlags(['--suite', 'service'])).toMatchObject({

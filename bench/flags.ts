@@ -3,6 +3,7 @@
  */
 
 import { parseArgs } from 'node:util';
+import { type BatchMeasure, batchMeasures } from './batches/names.ts';
 import { type DiscoveryMeasure, discoveryMeasures, largeMeshes } from './discovery/names.ts';
 import { type MeasureName, measureNames } from './measure-names.ts';
 import { type PermitMeasure, permitMeasures } from './permits/names.ts';
@@ -72,6 +73,14 @@ export interface ScheduleFlags extends CommonFlags {
   readonly measures: readonly string[];
 }
 
+/** How long a batch of jobs takes, next to the last release. */
+export interface BatchFlags extends CommonFlags {
+  readonly suite: 'batches';
+  /** Measures only the small batches. */
+  readonly quick: boolean;
+  readonly measures: readonly BatchMeasure[];
+}
+
 /** What a crashed waiter or a handoff costs. */
 export interface WaiterFlags extends CommonFlags {
   readonly suite: 'waiters';
@@ -86,26 +95,29 @@ export type Flags =
   | ScaleFlags
   | PermitFlags
   | ScheduleFlags
+  | BatchFlags
   | WaiterFlags;
 
 const scheduleSizes = ['2000x1', '2000x3', '20000x1', '20000x3'];
 
-const suitesText = 'speed, service, permits, schedules, waiters, discovery or scale';
+const suitesText = 'speed, service, permits, schedules, batches, waiters, discovery or scale';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
                    service, what it costs at 50 a second in fresh processes,
                    permits, what a semaphore costs,
                    schedules, what jobs cost to register and to run,
+                   batches, how long a batch of jobs takes,
                    waiters, what a crashed waiter or a handoff costs,
                    discovery, what a mesh with discover costs, or
                    scale, what it costs with cached locks, and with many locks, voters or jobs
   --json           finish with a line of JSON
-  --rounds N       measurements per figure; the median is reported (3)
+  --rounds N       measurements per figure; the median is reported (3; batches: 1)
   --measures A,B   only these; for speed: ${measureNames.join(', ')};
                    for service: ${serviceSettings.join(', ')};
                    for permits: ${permitMeasures.join(', ')};
                    for schedules: ${scheduleSizes.join(', ')};
+                   for batches: ${batchMeasures.join(', ')};
                    for waiters: ${waiterMeasures.join(', ')};
                    for discovery: ${discoveryMeasures.join(', ')};
                    for scale: ${scaleMeasures.join(', ')}
@@ -123,13 +135,14 @@ export function parseFlags(args: readonly string[]): Flags {
       measures: { type: 'string' },
       pairs: { type: 'string' },
       quick: { type: 'boolean', default: false },
-      rounds: { type: 'string', default: '3' },
+      rounds: { type: 'string' },
       suite: { type: 'string', default: 'speed' },
       systems: { type: 'string' },
     },
   });
   const { json, quick, suite } = values;
-  const common = { json, rounds: countOf('rounds', values.rounds) };
+  const rounds = values.rounds ?? (suite === 'batches' ? '1' : '3');
+  const common = { json, rounds: countOf('rounds', rounds) };
   if (suite === 'service') {
     const whole = wholeService({ ...common, quick });
     return {
@@ -160,6 +173,11 @@ export function parseFlags(args: readonly string[]): Flags {
     refuse(suite, { '--systems': values.systems });
     const known = quick ? ['200x1', '200x3'] : scheduleSizes;
     const measures = namesIn('measures', values.measures, known) ?? known;
+    return { suite, ...common, quick, measures };
+  }
+  if (suite === 'batches') {
+    refuse(suite, { '--systems': values.systems });
+    const measures = namesIn('measures', values.measures, batchMeasures) ?? batchMeasures;
     return { suite, ...common, quick, measures };
   }
   if (suite === 'waiters') {

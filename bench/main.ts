@@ -7,8 +7,8 @@
  * `busy.redis.pairP99Ms`. A failed measurement prints the reason, produces no figures, and sets the
  * exit code to 1. The keys depend on the suite:
  *
- * - `service`, `permits`, `scale` and `waiters`: `medians` and `figures`. Each figure is a number,
- *   or `null` if a measurement is missing.
+ * - `service`, `permits`, `scale`, `batches` and `waiters`: `medians` and `figures`. Each figure is
+ *   a number, or `null` if a measurement is missing.
  * - `discovery`: `medians` and `ratios`.
  * - `schedules`: `medians`, by jobs, instances, version and due time, as in
  *   `2000.3.today.first.cpuMs`.
@@ -18,6 +18,7 @@
  */
 
 import { cpus, release } from 'node:os';
+import { runBatches } from './batches/suite.ts';
 import { Children } from './children.ts';
 import { runDiscovery } from './discovery/suite.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
@@ -63,6 +64,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runScale(flags, stage);
     case 'schedules':
       return runSchedules(flags, stage);
+    case 'batches':
+      return runBatches(flags, stage);
     case 'waiters':
       return runWaiters(flags, stage);
     case 'permits':
