@@ -43,7 +43,7 @@ peer.on('warning', ({ message, type }) => {
   if (type !== 'job-failed' && type !== 'job-skipped') return;
   // A warning about several jobs, or about an ID, names them only in its message.
   for (const [, job] of message.matchAll(/\bitem-(\d+)/g))
-    log({ type: 'report', job: Number(job) });
+    log({ type: 'report', job: Number(job), isSkip: type === 'job-skipped' });
 });
 
 takeOrders({

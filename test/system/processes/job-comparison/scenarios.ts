@@ -70,7 +70,10 @@ export function drawScenario(seed: number, number: number): Scenario {
   // A window of runs takes two round trips, a few turns, and up to 50 ms of work.
   const windows = batchMsMax / (2 * roundTripMs + 4 * busyMs + 50);
   const jobsMax = Math.max(30, Math.floor(windows * windowOf(workMs)));
-  const jobs = outline.jobs ?? Math.min(jobsMax, random.pick([50, 150, 300, 600]));
+  // After a crash of the only instance, one warning lists the jobs, and names at most 100 of them.
+  const isListed = kind === 'schedule' && workers === 1 && (type === 'kill' || type === 'exit');
+  const jobs =
+    outline.jobs ?? Math.min(jobsMax, isListed ? 100 : Infinity, random.pick([50, 150, 300, 600]));
   // Some worker always reaches this run, and much of the batch is still waiting then.
   const atRun = random.between(2, Math.floor(jobs / workers / 2));
   return {
