@@ -153,6 +153,20 @@ test.each([
   expect(mesh.peer.status().state).toBe('closed');
 });
 
+test.each([
+  ['does not wait for a directory that has never worked', 0, 'closed'],
+  ['waits for a directory that has an outdated run', 1_500, 'closing'],
+])('across hosts, a drain %s', async (_, workingMs, state) => {
+  const mesh = await setUp('localRunDirectory');
+  scheduleOn(mesh, 1_000, { retries: 2 });
+  await mesh.world.advance(workingMs);
+  mesh.disk.isFull = true;
+  await mesh.world.advance(2_200);
+  void mesh.peer.close({ drain: 20_000 });
+  await mesh.world.advance(500);
+  expect(mesh.peer.status().state).toBe(state);
+});
+
 test('close() without a drain saves the backlog of a slow disk', async () => {
   const { disk, outcomes, peer, world } = await setUp();
   disk.callMs = 10;
