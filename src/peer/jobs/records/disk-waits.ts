@@ -42,3 +42,6 @@ export class DiskWaits {
     return false;
   }
 }
+
+/** Handles a disk error that is harmless, or that a later call reports. */
+export function ignore(): void {}
