@@ -103,10 +103,10 @@ async function mostRecorded(world: World, gate: StartGate, workMs: number): Prom
 function casesOf(kind: string, start: StartBatch): Record<string, () => Promise<void>> {
   return {
     async [`a crash loses none of the slow ${kind} that have not started`]() {
-      deepStrictEqual(await lostInCrash(start, 60, 3), 0);
+      deepStrictEqual(await lostInCrash(start, 60, 8), 0);
     },
     async [`a crash loses less than one window of quick ${kind}`]() {
-      const lost = await lostInCrash(start, 0, 86);
+      const lost = await lostInCrash(start, 0, 130);
       ok(lost < 64, `${lost} runs were lost`);
     },
     [`slow ${kind} keep their maxHold in a batch`]: () => keepsMaxHold(start, () => 100),
