@@ -90,7 +90,7 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
       });
       const what = `Runs per event-loop turn: ${turns}`;
       run.check('schedule-done', turns.reduce((sum, count) => sum + count) === 300, what);
-      run.check('schedule-paced', Math.max(...turns) <= 200, what);
+      run.check('schedule-paced', Math.max(...turns) <= 48, what);
     },
   },
 };
