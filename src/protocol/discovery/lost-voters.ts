@@ -65,7 +65,10 @@ const causes = ['refused', 'lost', 'crashed'] as const;
 /** A silence this short before a new link closes is part of the crash, not of a partition. */
 const crashMs = 250;
 
-/** A voter's first messages follow a due time so closely that its clock's lead needs a margin. */
+/**
+ * The error in the measured lead of a voter's clock. Its first messages, or its crash in a run, can
+ * follow a due time more closely than that.
+ */
 const leadErrorMs = 20;
 
 /** Time that a new link may take until the voter forwards its writes (rule 14.7). */
@@ -223,12 +226,17 @@ export class LostVoters {
     }
     // A voter sends a record before it starts the run, so only a silence can hide a new one. It
     // starts its runs by its own clock.
-    const silence = { from: heardAt + leadMs + leadErrorMs, until: wall + leadMs };
+    const silence = { from: heardAt + leadMs + leadErrorMs, until: wall + leadMs + leadErrorMs };
     if (hasRecords) return { state: 'unlinked', ...always, ...silence };
-    const hasNewRecords = this.#getsWrites && silence.until - silence.from <= crashMs;
+    const hasNewRecords = this.#getsWrites && wall - heardAt <= crashMs + leadErrorMs;
     const until = hasNewRecords ? Math.min(wall, listeningAt + firstWriteMs) : wall;
     const cause = hasNewRecords && since > this.#resumedAt ? 'crashed' : 'lost';
-    return { state: 'unlinked', cause, from: -Infinity, until: until + Math.max(0, leadMs) };
+    return {
+      state: 'unlinked',
+      cause,
+      from: -Infinity,
+      until: until + Math.max(0, leadMs + leadErrorMs),
+    };
   }
 
   /** An unresponsive address may hide a mesh that this peer has never reached. */
