@@ -1,4 +1,5 @@
 import { createServer } from 'node:http';
+import { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer } from 'lockmesh';
 import { optionsFromEnv } from 'lockmesh/env';
@@ -40,11 +41,13 @@ const server = createServer((request, response) => {
 server.listen({ host: process.env.HOST, port: Number(process.env.PORT ?? 3000) });
 
 function stop() {
-  // Close the HTTP server first, because in-flight requests still need locks.
-  server.close(async () => {
+  // Close the HTTP server first, because in-flight requests still need locks. Unlike
+  // server.close(), this spares a new connection whose request has not been read yet.
+  Server.prototype.close.call(server, async () => {
     await peer.close({ drain: 10_000 }); // close your database after this
     process.exit(); // under PM2, the process must exit explicitly
   });
+  setTimeout(() => server.closeIdleConnections(), 1_000).unref();
   setTimeout(() => server.closeAllConnections(), 10_000).unref();
 }
 process.once('SIGTERM', stop).once('SIGINT', stop);
