@@ -6,7 +6,9 @@ declare function createClient(lock: { signal: AbortSignal; token: number }): {
   start(): Promise<void>;
   stop(): Promise<void>;
 };
-declare const db: { query(sql: string, values: unknown[]): Promise<{ rowCount: number | null }> };
+declare const db: {
+  query(sql: string, values: unknown[]): Promise<{ rowCount: number | null; rows: any[] }>;
+};
 declare function listCustomers(): Promise<readonly string[]>;
 declare const peer: import('lockmesh').Peer;
 declare function refreshToken(signal: AbortSignal): Promise<string>;
