@@ -67,6 +67,8 @@ const listeners = `
   signal.addEventListener('abort', async () => { throw new Error('from a promise'); });
   signal.addEventListener('abort', () => { process.exit(20); console.log('went on'); });
   signal.addEventListener('abort', () => exit(21));
+  signal.addEventListener('abort', () => process.kill(process.pid, 'SIGTERM'));
+  signal.addEventListener('abort', () => process.kill(process.pid, 'SIGKILL'));
   signal.addEventListener('abort', () => { process.exitCode = 22; });
   start(signal).on('error', () => process.exit(23));
   void peer.withLock('second', work);

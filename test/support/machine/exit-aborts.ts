@@ -16,6 +16,10 @@ export const exitAborts: Readonly<Record<string, (holder: Holder) => Promise<unk
     await holder.ask('hold', 'x');
     await holder.ask('onAbort', 'x', 'exit');
   },
+  'an exit with an abort listener that kills its process': async (holder) => {
+    await holder.ask('hold', 'x');
+    await holder.ask('onAbort', 'x', 'kill');
+  },
 };
 
 export async function runsListener(name: string, build?: string): Promise<boolean> {

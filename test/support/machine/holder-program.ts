@@ -45,7 +45,7 @@ export interface HolderCalls {
   close(): Promise<void>;
   startChild(): void;
   /** Adds an abort listener to a lock. `mark` creates the file `aborted` in the directory. */
-  onAbort(name: string, action: 'exit' | 'mark' | 'release'): void;
+  onAbort(name: string, action: 'exit' | 'kill' | 'mark' | 'release'): void;
   exit(): void;
   crash(): void;
   exitInRead(): void;
@@ -120,6 +120,7 @@ const calls: HolderCalls = {
   onAbort(name, action) {
     locks.get(name)?.signal.addEventListener('abort', () => {
       if (action === 'exit') process.exit(1);
+      else if (action === 'kill') process.kill(process.pid, 'SIGKILL');
       else if (action === 'release') void calls.release(name);
       else writeFileSync(join(options.discover, 'aborted'), '');
     });
