@@ -122,8 +122,9 @@ export interface Locks {
    * - It takes a single name, which must not start with `-`, as a random ID might.
    * - It ignores unknown options, and emits an `unknown-option` warning. `withLock` rejects them
    *   with a `TypeError`.
-   * - It accepts a generator or an Observable as the callback's result. That result's code runs
-   *   without the lock, so consume it inside the callback.
+   *
+   * Unlike the standard, it rejects with a `TypeError` if the callback returns a generator, an
+   * iterator helper or an Observable, whose code would run without the lock.
    *
    * @returns the callback's return value
    * @throws any error thrown by the callback, or the abort reason if `options.signal` aborts

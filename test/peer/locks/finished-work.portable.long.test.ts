@@ -193,10 +193,10 @@ describe('singleton runs that share a lock', () => {
     expect(failed.lock.throwIfLost).toThrow(failed.lock.signal.reason);
     for (const run of [other, await start()]) {
       expect(run.lock.held).toBe(true);
+      expect(run.lock.throwIfLost).not.toThrow();
       run.resolve('done');
       expect(await world.run(run.result)).toBe('done');
       expect(run.lock.signal.aborted).toBe(false);
-      expect(run.lock.throwIfLost).not.toThrow();
     }
   });
 

@@ -1,4 +1,4 @@
-/** A callback that returns a generator or an Observable has not done its work (rule 6.12). */
+/** A callback that returns a lazy result, such as a generator, has not done its work (rule 6.12). */
 
 import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
@@ -27,6 +27,7 @@ async function* chunks() {
 
 const calls = {
   withLock: (peer, work) => peer.withLock('x', work),
+  'locks.request': (peer, work) => peer.locks.request('x', work),
   semaphore: (peer, work) => peer.semaphore('x', 2).request(work),
   runOnce: (peer, work) => peer.runOnce('x', work),
   singleton: (peer, work) => peer.singleton('x', work, { per: 'fire' })(),
@@ -39,6 +40,8 @@ describe.each(Object.keys(calls))('%s', (kind) => {
     ['a generator', rows, /returned a generator.*"for await"/],
     ['an async generator', chunks, /returned a generator.*"for await"/],
     ['a promise of a generator', async () => chunks(), /returned a generator/],
+    ['a mapped iterator', () => new Set([1]).values().map(String), /iterator helper.*toArray/],
+    ['a filtered generator', () => rows().filter(Boolean), /returned an iterator helper/],
     ['an Observable', () => new Observable(), /returned an Observable.*lastValueFrom/],
   ])('rejects %s, aborts the signal and frees the lock', async (_what, create, message) => {
     const { world, peer } = await onePeer();
@@ -74,13 +77,6 @@ test('an Observable that uses a polyfill of Symbol.observable is rejected', asyn
   await expect(world.run(call)).rejects.toThrow('returned an Observable');
 });
 
-test('locks.request returns any result, as the Web Locks standard requires', async () => {
-  const { world, peer } = await onePeer();
-  for (const result of [rows(), chunks(), new Observable()]) {
-    expect(await world.run(peer.locks.request('x', () => result))).toBe(result);
-  }
-});
-
 test.each([
   ['null', null],
   ['a generator function', chunks],
@@ -91,6 +87,7 @@ test.each([
   ['a Redux store', { subscribe() {}, dispatch() {}, '@@observable'() {} }],
   ['an observable collection', { subscribe() {}, forEach() {} }],
   ['a Subject', new Subject()],
+  ['a connectable Observable', Object.assign(new Observable(), { connect() {} })],
 ])('withLock returns %s', async (_what, result) => {
   const { world, peer } = await onePeer();
   expect(await world.run(peer.withLock('x', () => result))).toBe(result);

@@ -107,7 +107,17 @@ describe('release()', () => {
     const { signal } = lock;
     await lock.release();
     expect(signal.aborted).toBe(false);
-    expect(() => lock.throwIfLost()).not.toThrow();
+  });
+
+  test('makes throwIfLost() throw, so that work which was not awaited stops', async () => {
+    const { peer } = await onePeer();
+    const lock = await peer.acquire('x');
+    await lock.release();
+    const throwIfLost = await peer.withLock('x', (held) => held.throwIfLost);
+    const error = { name: 'AbortError', message: expect.stringMatching(/"x".*missing "await"/) };
+    expect(lock.throwIfLost).toThrow(expect.objectContaining(error));
+    expect(throwIfLost).toThrow(expect.objectContaining(error));
+    await expect(lock.downgrade()).resolves.toBeUndefined();
   });
 
   test('is called by await using', async () => {

@@ -45,12 +45,25 @@ export const storiesOfCallbacks: Readonly<Record<string, Story>> = {
       async function* work(lock: Held): AsyncGenerator<boolean> {
         yield lock.held;
       }
+      const mapping = (lock: Held): unknown => [lock].values().map(({ held }) => held);
       for (const [form, call] of Object.entries(forms)) {
-        const [outcome] = await node.run(({ peer }) => Promise.allSettled([call(peer, work)]));
+        const lazy = run.random.pick([work, mapping]);
+        const [outcome] = await node.run(({ peer }) => Promise.allSettled([call(peer, lazy)]));
         const isRejected = outcome.status === 'rejected' && outcome.reason instanceof TypeError;
-        const message = `${form} ${isRejected ? 'rejects' : 'does not reject'} a generator`;
-        run.check('callbacks', isRejected === (form !== 'locks.request'), message);
+        run.check('callbacks', isRejected, `${form} does not reject a lazy result`);
       }
+    },
+  },
+
+  'a callback leaves work that checks its lock later': {
+    faults: calm,
+    mesh: three,
+    async play(run, [node]) {
+      const [check] = await node.run(async ({ peer }) => {
+        const { throwIfLost } = await peer.withLock('x', (lock) => lock);
+        return Promise.allSettled([Promise.try(throwIfLost)]);
+      });
+      run.check('callbacks', check.status === 'rejected', 'A released lock passes throwIfLost()');
     },
   },
 
