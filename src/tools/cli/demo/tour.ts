@@ -43,6 +43,7 @@ async function scaleUp(stage: Stage): Promise<void> {
 async function killVoter(stage: Stage, name: string): Promise<void> {
   chapter('3  A voter is killed while it holds the lock');
   await killHolder(stage, name);
+  say('demo', 'This is development mode. In production, the lock moves only after its lease.');
   await stage.untilVoters(3);
 }
 
