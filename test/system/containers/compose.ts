@@ -41,10 +41,11 @@ export async function withoutVolume(): Promise<void> {
   await sh(`${run}=/var/lib/billing/web-1 alone node --input-type=module -e '${migration}'`);
 }
 
-export function outsideProduction(): Promise<void> {
+/** Shows that the logbook can fail. */
+export function inDevelopment(): Promise<void> {
   return Service.use(async ({ logbook, mount }) => {
     await sh('docker build --tag alone .');
-    const env = '-e LOCKMESH_DISCOVER=/var/lib/billing -e NODE_ENV=staging -e K_SERVICE=billing';
+    const env = '-e LOCKMESH_DISCOVER=/var/lib/billing -e NODE_ENV=development -e K_SERVICE=web';
     const run = `docker run -d -v ${mount}:/probe ${env} alone`;
     const containers = [await sh(run), await sh(run)];
     try {

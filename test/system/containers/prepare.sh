@@ -34,6 +34,9 @@ for program in "$(node -p process.execPath)" /usr/bin/install; do
   cp "$program" image/usr/local/bin
   ldd "$program" | grep -o '/[^ ]*' | xargs cp --dereference --parents -t image
 done
+# The bundler, which the demo and the tests run, needs one more library.
+ldd "$1"/node_modules/@rolldown/*/*.node | grep -o '/[^ ]*librt[^ ]*' |
+  xargs cp --dereference --parents -t image
 cp -rT "$(dirname "$(realpath "$(command -v npm)")")/.." image/usr/local/lib/npm
 for name in npm npx; do ln -s "../lib/npm/bin/$name-cli.js" "image/usr/local/bin/$name"; done
 cp debian/bin/busybox image/bin

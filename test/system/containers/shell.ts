@@ -13,8 +13,8 @@ export const hostAddress = '10.77.0.1';
 const timeoutMs = 240_000;
 
 /** Runs in the project's directory. @returns stdout. @throws unless the exit code is 0 */
-export async function sh(command: string): Promise<string> {
-  const { stdout } = await promisify(exec)(command, { timeout: timeoutMs });
+export async function sh(command: string, timeout: number = timeoutMs): Promise<string> {
+  const { stdout } = await promisify(exec)(command, { timeout });
   return stdout.trim();
 }
 
