@@ -30,7 +30,7 @@ done
 mkdir -p image/{bin,etc,root,usr/bin,usr/local/bin,usr/local/lib}
 install -d -m 1777 image/tmp
 install -d -o 1000 -g 1000 image/home/node
-for program in "$(node -p process.execPath)" /usr/bin/install; do
+for program in "$(node -p process.execPath)" /usr/bin/{bash,install,mkfifo}; do
   cp "$program" image/usr/local/bin
   ldd "$program" | grep -o '/[^ ]*' | xargs cp --dereference --parents -t image
 done
