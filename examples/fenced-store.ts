@@ -24,7 +24,8 @@ class FencedStore {
 }
 
 const store = new FencedStore();
-const peer = await createPeer();
+// All processes that use this directory share their locks. Across hosts, see docs/deploy.md.
+const peer = await createPeer({ discover: '~/.first-lock' });
 
 // The first holder is limited to 100 ms, but works for longer and never checks its lock.
 const first = await peer.acquire('stock', { maxHold: 100 });

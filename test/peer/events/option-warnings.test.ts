@@ -2,12 +2,11 @@
 
 import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { warnOfOptions } from '../../../src/peer/events/option-warnings.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
-import { optionsFromEnv } from '../../../src/tools/env/index.ts';
 
 const secret = '5be1f0c2a7d94e38b6015c9f7a2d8e43';
 const discover = 'billing:7400';
@@ -22,10 +21,7 @@ function typesFor(options: object): string[] {
 
 test.each<[PeerOptions, string[]]>([
   [{}, []],
-  [{ secret }, ['no-voters']],
   [{ secret, listen: { port: 7400 } }, []],
-  [{ discover: undefined, secret, id: 'local', voters: { local: '' } }, []],
-  [optionsFromEnv({ secret }, { LOCKMESH_VOTERS: 'alone' }), []],
   [{ id: 'c', members: true, voters: { local: 'ws://a', b: 'ws://b' } }, ['mesh-options']],
   [{ stateFile: '~/.billing/state' }, []],
   [{ stateFile: '/var/lib/billing/state~' }, []],
@@ -63,14 +59,9 @@ test.each([
 });
 
 test('the program can listen for a warning about its options', async () => {
-  await using peer = await createPeer({ secret, logger: false });
-  const message = expect.stringContaining('is set, but "discover" is not');
-  expect(await once(peer, 'warning')).toEqual([{ type: 'no-voters', message }]);
-});
-
-test('a copy of the options from LOCKMESH_VOTERS=alone causes no warning', () => {
-  vi.stubEnv('LOCKMESH_VOTERS', 'alone');
-  expect(typesFor({ ...optionsFromEnv(), secret })).toEqual([]);
+  await using peer = await createPeer({ secret: `${secret}\n`, logger: false });
+  const message = expect.stringContaining('trailing whitespace');
+  expect(await once(peer, 'warning')).toEqual([{ type: 'secret-format', message }]);
 });
 
 test('the error for a missing secret explains how to generate one', () => {

@@ -7,7 +7,7 @@ import { runSim } from 'lockmesh/sim';
 const required = createRequire(import.meta.url)('lockmesh');
 assert.equal(required.LockTimeoutError, LockTimeoutError);
 
-const peer = await createPeer({ secret: process.env.MESH_SECRET });
+const peer = await createPeer({ mesh: process.env.MESH_NAME });
 const lock = await peer.acquire('invoice:42', { timeout: 5_000 });
 assert.equal(lock.held, true);
 await assert.rejects(peer.acquire('invoice:42', { timeout: 0 }), LockTimeoutError);
