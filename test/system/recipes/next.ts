@@ -88,6 +88,20 @@ async function inProduction(recipes: Recipes, env: Environment): Promise<void> {
   const visit = (origin: string) => peerOf(origin, 'first');
   await serveAndStop(recipes, { args, env, probe: '/id', end: 143, visit });
   assert.equal(recipes.read('receipts'), '....', 'A callback of after() got no lock');
+  await exitsIfRejected(recipes, args, env);
+}
+
+/** `env` has no `LOCKMESH_DISCOVER`, so the server cannot create its peer. */
+async function exitsIfRejected(
+  recipes: Recipes,
+  args: readonly string[],
+  env: Environment,
+): Promise<void> {
+  const [port] = await freePorts(1);
+  const server = recipes.start(args, { ...env, PORT: String(port) });
+  server.stdout?.resume();
+  await until('a server without a peer exits', () => server.exitCode !== null);
+  assert.equal(server.exitCode, 1);
 }
 
 async function inDev(recipes: Recipes, env: Environment): Promise<void> {
