@@ -15,7 +15,7 @@ async function withCopy(code) {
   symlinkSync(join(root, 'node_modules'), join(cwd, 'app/node_modules'));
   const program = `(async () => {
     const peer = await require('./app/index.cjs').createPeer({ discover: '${cwd}/locks' });
-    const server = http.createServer(peer.page()).listen(0, '127.0.0.1');
+    const server = http.createServer(peer.page({ trustLoopback: true })).listen(0, '127.0.0.1');
     const args = ['${root}/dist/package/cli.cjs', 'status', '--discover', '${cwd}/locks'];
     const probe = async () => {
       await peer.ready();

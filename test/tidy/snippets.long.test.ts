@@ -115,8 +115,11 @@ test.each(blocksOf('election'))('$path:$line lets three instances lead in turn',
 });
 
 test.each(blocksOf('page'))('$path:$line serves the dashboard', ({ code }) => {
-  const serve = code.replace('\ncreateServer', '\nconst server = createServer');
-  const visit = `const { status } = await fetch('http://127.0.0.1:7480');
+  const serve = code
+    .replace('\ncreateServer', '\nconst server = createServer')
+    .replace('process.env.DASHBOARD_PASSWORD', "'for the page'");
+  const visit = `const headers = { authorization: 'Basic ' + btoa('me:for the page') };
+    const { status } = await fetch('http://127.0.0.1:7480', { headers });
     server.close().closeAllConnections();
     console.log(status); // => 200`;
   return runInMesh((serve + visit).replaceAll('7480', '8080'), inFolder);

@@ -3,7 +3,6 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, get, type OutgoingHttpHeaders } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import express from 'express';
 import fastify from 'fastify';
@@ -35,6 +34,7 @@ async function mountEverywhere(page: PageHandler): Promise<string[]> {
   });
   const unlistened = createServer(page);
   const origins = [
+    await site.serve(page),
     await site.serve((request, response) => page(request, response)),
     await site.serve((request, response) => unlistened.emit('request', request, response)),
     await site.serve(express().use('/admin/locks', page)),
@@ -57,34 +57,23 @@ test('runs under a prefix in node:http, Express, Fastify and Koa', async () => {
   }
 });
 
-test('in an application, needs a password even for a request that looks local', async () => {
+test('needs a password even for a request that looks local', async () => {
   const peer = await site.start('orders-1');
   for (const url of await mountEverywhere(peer.page({ password: undefined }))) {
     for (const answer of [await fetch(url), await fetch(`${url}?data`)]) {
       expect(answer.status).toBe(403);
-      expect(await answer.text()).toMatch(/mounted in an application.*peer.page\(\{ password/);
+      expect(await answer.text()).toMatch(
+        /no password.*any user of this host.*peer.page\(\{ password/,
+      );
     }
   }
 });
 
-test('in an application, serves local requests if trustLoopback is set', async () => {
+test('serves local requests if trustLoopback is set', async () => {
   const peer = await site.start('orders-1');
   for (const url of await mountEverywhere(peer.page({ trustLoopback: true }))) {
     expect((await fetch(`${url}?data`)).status).toBe(200);
   }
-});
-
-test.each([
-  ['before', 200],
-  ['after', 403],
-])('as the listener %s a different one, responds with %i', async (order, status) => {
-  const listeners = [(await site.start('orders-1')).page(), () => {}];
-  const server = createServer().listen(0, '127.0.0.1');
-  onTestFinished(() => server.close().closeAllConnections());
-  for (const each of order === 'before' ? listeners : listeners.reverse())
-    server.on('request', each);
-  await once(server, 'listening');
-  expect(await statusOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)).toBe(status);
 });
 
 test('loads its code at the first request', () => {
@@ -177,7 +166,7 @@ test('a password from a file works without its line break, which no browser can 
 
 test('rejects writes and cross-site requests, and reports a closed peer', async () => {
   const peer = await site.start('orders-1');
-  const url = await site.serve(peer.page());
+  const url = await site.serve(peer.page({ trustLoopback: true }));
   expect((await fetch(url, { method: 'POST' })).status).toBe(405);
   expect(await statusOf(url, { origin: 'https://shop.example' })).toBe(403);
   expect(await statusOf(url, { 'sec-fetch-site': 'cross-site' })).toBe(403);

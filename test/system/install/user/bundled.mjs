@@ -11,7 +11,7 @@ await assert.rejects(peer.acquire('invoice:42', { timeout: 50 }), { code: 'ERR_L
 const observer = await createObserver({ url: peer.url });
 assert.equal((await observer.report()).from, 'a');
 await observer.close();
-const server = createServer(peer.page()).listen(0, '127.0.0.1');
+const server = createServer(peer.page({ trustLoopback: true })).listen(0, '127.0.0.1');
 await once(server, 'listening');
 const page = await fetch(`http://127.0.0.1:${server.address().port}`);
 assert.match(await page.text(), /Includes Preact/);

@@ -27,7 +27,7 @@ test('a peer loads its code for observers', async () => {
 
 test('the page loads its code', async () => {
   const peer = await createPeer();
-  const server = createServer(peer.page()).listen(0, '127.0.0.1');
+  const server = createServer(peer.page({ trustLoopback: true })).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const page = await fetch(`http://127.0.0.1:${server.address().port}`);
   expect(await page.text()).toContain('Includes Preact');
