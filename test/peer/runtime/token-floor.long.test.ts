@@ -2,11 +2,13 @@
 
 import { execFileSync } from 'node:child_process';
 import fs, { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { callInPool } from '../../../src/peer/runtime/disk-thread.ts';
-import { aheadMs, stampAt } from '../../../src/protocol/model/clock.ts';
+import { TokenFloorFiles } from '../../../src/peer/runtime/token-floor-files.ts';
+import { aheadMs, noStamp, stampAt } from '../../../src/protocol/model/clock.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
 import { projectRoot } from '../../support/project-root.ts';
@@ -57,6 +59,34 @@ test('scripts that exit right after their lock leave one file', () => {
   const args = ['-e', program, join(projectRoot(), 'dist/package/index.cjs'), discover];
   for (let count = 0; count < 3; count++) execFileSync(process.execPath, args);
   expect(floorsIn(discover)).toHaveLength(1);
+});
+
+test('a bootstrap replaces the floor only if it is ahead of the clock', () => {
+  const discover = temporaryFolder();
+  const open = () => new TokenFloorFiles(discover).open(noStamp);
+  const usual = leaveFloor(discover, 0);
+  const files = floorsIn(discover);
+  expect([open(), open(), floorsIn(discover)]).toEqual([usual, usual, files]);
+  leaveFloor(discover, yearMs);
+  const [first, second] = [open(), open()];
+  expect(aheadMs(second, 0) - aheadMs(first, 0)).toBe(200);
+  expect(floorsIn(discover)).toEqual([expect.stringMatching(/^\d+-\d+$/)]);
+});
+
+test('a bootstrap that cannot reserve its tokens keeps the floor, and reports the error', () => {
+  const discover = temporaryFolder();
+  const bound = leaveFloor(discover, yearMs);
+  const files = floorsIn(discover);
+  const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+  const create = vi.spyOn(fs, 'appendFileSync').mockThrow(full);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    create.mockRestore();
+    syncBuiltinESMExports();
+  });
+  const floor = Object.assign(new TokenFloorFiles(discover), { onError: vi.fn() });
+  expect(floor.open(noStamp)).toBeGreaterThan(bound);
+  expect([floor.onError.mock.calls, floorsIn(discover)]).toEqual([[[full]], files]);
 });
 
 test('a save that ends after close() keeps the seal of a shutdown note (rule 15.30)', async () => {

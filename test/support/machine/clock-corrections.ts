@@ -13,6 +13,9 @@ import { projectRoot } from '../project-root.ts';
 
 const hourMs = 3_600_000;
 
+/** In this case, the later scripts crash before any background save. */
+const crashLoop = 'a clock correction before a crash loop';
+
 /**
  * The body of the first script. `lock()` prints a token, `pass(ms)` moves the clock forward, and
  * `stall()` makes all further background writes wait forever.
@@ -27,6 +30,7 @@ export const clockCorrections: Readonly<Record<string, string>> = {
     'stall(); await lock(); await peer.close(); crash()',
   'a clock correction after a power failure':
     'await lock(); await untilSaved(); stall(); pass(30_000); await lock(); crash()',
+  [crashLoop]: 'await lock(); await peer.close()',
 };
 
 const preamble = `
@@ -66,7 +70,8 @@ export async function tokensRise(
     return stdout.trim().split('\n').map(Number);
   };
   try {
-    const later = 'await lock(); await peer.close()';
+    const later =
+      name === crashLoop ? 'stall(); await lock(); crash()' : 'await lock(); await peer.close()';
     const tokens = [await run(first, 2 * hourMs), await run(later, 0), await run(later, 0)].flat();
     return tokens.every((token, at) => token > (tokens[at - 1] ?? 0));
   } finally {
