@@ -3,6 +3,7 @@
  */
 
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, unlinkSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -60,6 +61,14 @@ export const ends: MachineCases = {
     await until('the old files are gone', async () => peerFilesIn(machine.folder).length === 1);
     await next.ask('close');
     assert.deepEqual([dials, peerFilesIn(machine.folder)], [0, []]);
+  },
+
+  async 'a lone start deletes the files of a crash loop before its bootstrap'(machine) {
+    const program = `require('lockmesh').createPeer({ discover: process.argv[1] })
+      .then(() => process.kill(process.pid, 'SIGKILL'))`;
+    const args = ['-e', program, machine.folder];
+    for (let count = 0; count < 3; count++) spawnSync(process.execPath, args);
+    assert.equal(peerFilesIn(machine.folder).length, 1);
   },
 
   async 'a lock outlasts a bootstrap that a blocked process stalls'(machine) {
