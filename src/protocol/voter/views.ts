@@ -1,6 +1,7 @@
 /** Builds the VIEW messages that list a voter's entries in reply to a query (rule 10.5). */
 
-import type { TimeMs } from '../model/ids.ts';
+import { isAdoptionMarker, vanishedHolderOf } from '../model/adoption.ts';
+import { incarnation, roundNumber, type TimeMs } from '../model/ids.ts';
 import type { Look, RoundInfo, View } from '../model/message.ts';
 import { type Entry, isStealing } from './entry.ts';
 
@@ -10,6 +11,9 @@ const namesMax = 10_000;
 /** Maximum estimated size in bytes of one VIEW, and of the whole reply. */
 const viewBytesMax = 64 * 1_024;
 const allBytesMax = 4 * 1_024 * 1_024;
+
+/** Every voter adopts a vanished peer's locks. One round number makes a query merge the copies. */
+const adopted = { incarnation: incarnation(1), round: roundNumber(2 ** 52) };
 
 /** Splits the entries into one or more VIEW messages, and truncates the reply at the limits. */
 export function viewsOf(entries: Iterable<Entry>, query: Look, now: TimeMs): readonly View[] {
@@ -45,12 +49,16 @@ export function bytesOfRoundInfo({ resources }: RoundInfo): number {
 }
 
 function infoOf(entry: Entry, { name: wanted }: Look, now: TimeMs): RoundInfo {
-  const { committedAt, incarnation, peer, round, ticket, token } = entry;
+  const { committedAt, resources, ticket, token } = entry;
+  const vanished = vanishedHolderOf(resources);
+  const { incarnation, peer, round } = vanished === null ? entry : { ...adopted, peer: vanished };
   return {
     peer,
     incarnation,
     round,
-    resources: entry.resources.filter(({ name }) => wanted === null || name === wanted),
+    resources: resources.filter(({ name }) => {
+      return wanted === null ? vanished === null || !isAdoptionMarker(name) : name === wanted;
+    }),
     heldForMs: committedAt === null ? null : Math.max(0, now - committedAt),
     ticket,
     token,
