@@ -112,6 +112,7 @@ const handlers: Handlers = {
     return heapUsed + external;
   },
   close: async () => {
+    await Promise.all(held.splice(0).map((lock) => lock.release()));
     if (role.role === 'client') await role.client.close();
     setImmediate(() => process.exit());
     return null;

@@ -283,12 +283,15 @@ export class Application {
     return ran;
   }
 
-  /** Closes the peer while its callers wait and hold. */
+  /** Closes the peer while its callers wait and hold. Kept locks are released on their abort. */
   async close(drain = 0): Promise<void> {
     this.#isClosing = true;
     this.#unwatchStalls?.();
     this.#expectedErrors.add('ERR_PEER_CLOSED');
     for (const task of this.#tasks) void task.destroy();
+    for (const holder of [...this.#taken, ...this.#permits]) {
+      holder.lock.signal.addEventListener('abort', () => void holder.release());
+    }
     await Promise.all([this.rest(), this.#context.peer.close({ drain })]);
   }
 

@@ -16,11 +16,12 @@ const peer = await createPeer({
   listen: { server, path: '/mesh' },
   secret,
 });
-await peer.acquire('invoice:42');
+const lock = await peer.acquire('invoice:42');
 
 const args = ['node_modules/.bin/lockmesh', 'locks', 'invoice:42'];
 const env = { LOCKMESH_URL: url, LOCKMESH_SECRET: secret };
 const { stdout } = await promisify(execFile)(process.execPath, args, { env });
 assert.match(stdout, /^a has held invoice:42/);
+await lock.release();
 await peer.close();
 server.close();

@@ -254,7 +254,7 @@ export class Probe {
     try {
       lock.throwIfLost(); // a release would hide a loss that no timer has seen yet
     } catch {
-      return; // the event 'lost' has noted it
+      // The `lost` listener has noted it. A closing peer still waits for the release.
     }
     await lock.release();
   }
