@@ -14,8 +14,11 @@ const cli = 'docker compose exec -T billing npx lockmesh';
 const migration = `import { createPeer } from "lockmesh";
 import { optionsFromEnv } from "lockmesh/env";
 const peer = await createPeer(optionsFromEnv({ mesh: "billing" }));
-await peer.acquire("migrations");
-console.log(await peer.tryAcquire("leader"));
+await peer.withLock("migrations", async () => {
+  const leader = await peer.tryAcquire("leader");
+  console.log(leader);
+  await leader?.release();
+});
 await peer.close();`;
 
 export async function untouchedCompose(): Promise<void> {
@@ -116,7 +119,7 @@ async function injectFaults(service: Service): Promise<void> {
   const { logbook } = service;
   const ofThree = { cost: 'some locks', count: 3, gap: 5 } as const;
   const ofTwo = { ...ofThree, count: 2 };
-  await service.step('a holder is killed', ofThree, () => service.crashLeader(5));
+  await service.step('a holder is killed', ofThree, () => service.crashLeader({ min: 8, max: 15 }));
   await service.step('two of three crash', { ...ofThree, cost: 'a founding' }, () => {
     return service.crash(logbook.voters().slice(0, 2));
   });

@@ -63,7 +63,7 @@ async function deploy(service: Service): Promise<void> {
 async function injectFaults(service: Service): Promise<void> {
   const { logbook } = service;
   const fresh = logbook.running();
-  await service.step('a holder is killed', calm, () => service.crashLeader(15));
+  await service.step('a holder is killed', calm, () => service.crashLeader({ min: 0, max: 15 }));
   await service.step('two of three crash', outage, () =>
     service.crash(logbook.running().filter((page) => fresh.includes(page))),
   );

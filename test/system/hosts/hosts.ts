@@ -13,6 +13,8 @@ export interface Host {
   readonly start: string;
   /** A part of the log that proves that the host is at work. */
   readonly shows?: RegExp;
+  /** In a test runner, a killed holder's locks move at once (rule 13.25). */
+  readonly isTestRunner?: true;
 }
 
 const { dependencies } = JSON.parse(readFileSync(join(projectRoot(), 'package.json'), 'utf8'));
@@ -155,7 +157,12 @@ function twice(command: string): string {
 /** Jest has `import()` only with this flag. */
 function inJest(environment: string, shows: RegExp): Host {
   const jest = 'node --experimental-vm-modules node_modules/.bin/jest';
-  return { project: tools, start: twice(`${jest} --env ${environment}`), shows };
+  return {
+    project: tools,
+    start: twice(`${jest} --env ${environment}`),
+    shows,
+    isTestRunner: true,
+  };
 }
 
 function inVitest(environment: string, shows: RegExp): Host {
@@ -163,5 +170,6 @@ function inVitest(environment: string, shows: RegExp): Host {
     project: tools,
     start: twice(`vitest run --globals --environment ${environment}`),
     shows,
+    isTestRunner: true,
   };
 }

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { until } from '../../support/until.ts';
 import { place } from '../install/place.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
+import { assertWaitedForLease } from '../processes/in-use.ts';
 import type { Host } from './hosts.ts';
 import { install } from './projects.ts';
 
@@ -42,8 +43,10 @@ export async function checkInstances(host: Host): Promise<void> {
       await until(
         'an instance finishes',
         () => notes().includes(' ends\n') || shell.exitCode !== null,
+        40_000,
       );
       checkNotes(notes());
+      checkWaits(notes(), host);
       for (const id of ['a', 'b'])
         assert.ok(existsSync(join(folder, `${id}.state`)), 'No state file');
       for (const part of [/"type":"two-voters"/, host.shows]) {
@@ -62,6 +65,16 @@ export async function checkInstances(host: Host): Promise<void> {
 function isolate(script: string): string[] {
   const namespaces = ['--net', '--pid', '--mount-proc', '--kill-child'];
   return [...namespaces, 'sh', '-ec', `ip link set lo up; ${script}`];
+}
+
+/** The lease is far longer than 10 s, so a lock in use waits for the maximum. */
+function checkWaits(notes: string, { isTestRunner }: Host): void {
+  const waits = [...notes.matchAll(/^b has waited for \S+ (\d+)/gm)].map(([, ms]) => Number(ms));
+  assert.equal(waits.length, 2, 'A takeover is missing');
+  for (const ms of waits) {
+    if (isTestRunner) assert.ok(ms < 5_000, `In a test runner, a lock has waited ${ms} ms`);
+    else assertWaitedForLease(ms);
+  }
 }
 
 function checkNotes(notes: string): void {

@@ -87,7 +87,8 @@ export async function startProject(recipes: Recipes): Promise<void> {
   const [install, ...commands] = blocksOf('NestJS', 'sh').join('').split('\n');
   assert.equal(install, 'npm install pm2'); // done, with exact versions
   const [port] = await freePorts(1);
-  const own = `export HOME="$PWD" HOST=127.0.0.1 PORT=${port} npm_config_update_notifier=false`;
+  const own = `export HOME="$PWD" HOST=127.0.0.1 PORT=${port} NODE_ENV=production
+    export npm_config_update_notifier=false`;
   await recipes.run('bash', '-ec', [own, ...commands].join('\n')).catch((error) => {
     assert.fail(`${error.stdout}${error.stderr}`);
   });

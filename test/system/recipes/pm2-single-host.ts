@@ -3,17 +3,19 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { freePorts } from '../../support/free-ports.ts';
 import { Logbook, seconds } from '../processes/discovery/logbook.ts';
 import type { Load } from '../processes/discovery/probe.ts';
+import { assertWaitedForLease, namesInUse } from '../processes/in-use.ts';
 import { pm2, withPm2 } from './pm2.ts';
 import type { Recipes } from './recipes.ts';
 
 type Role = 'voter' | 'member';
 
-/** The most that a kill may cost the other instances. */
-const takeoverMsMax = 1_000;
+/** The longest time without a grant that a kill may cost any other instance. */
+const gapMsMax = 1_000;
 
 /** At SIGUSR2, an instance waits for the lock that a file names, and notes when it is granted. */
 const heir = `
@@ -89,7 +91,7 @@ async function runInFolder(
   const file = 'ecosystem.config.cjs';
   const [port = 0] = await freePorts(1);
   const logbook = new Logbook(recipes.folder, 60_000);
-  const config = recipes.read(file).replace('PORT: 3000', `PORT: ${port}`);
+  const config = recipes.read(file).replace('PORT: 3000', `PORT: ${port}, NODE_ENV: 'production'`);
   recipes.write(file, config.replace('homedir()', '__dirname').replace('server.', 'probed.'));
   recipes.write('probed.mjs', recipes.read('server.mjs') + heir + logbook.snippet(load));
 
@@ -109,7 +111,7 @@ async function runInFolder(
   console.log(logbook.judge());
 }
 
-/** Another instance, if one runs, soon gets the home lock of the killed one. No lock is lost. */
+/** The killed instance's home lock moves after a lease. Free locks do not wait, and none is lost. */
 function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number): Promise<void> {
   const [victim] = role === 'voter' ? logbook.voters() : logbook.members();
   assert(victim, `No ${role} runs`);
@@ -121,6 +123,11 @@ function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number):
       process.kill(waiter.pid, 'SIGUSR2');
       await logbook.until('an instance waits', () => recipes.read('heir') === 'waits');
     }
+    // A kill that ends the mesh also delays a lock that was just released.
+    await logbook.until('the last payment is no longer listed', () => {
+      const names = namesInUse(join(recipes.folder, '.billing-locks'));
+      return names.includes(`home of ${victim.pid}`) && !names.includes('invoice:42');
+    });
     const killedAt = Date.now();
     process.kill(victim.pid, 'SIGKILL');
     await logbook.settled(count, [victim]); // PM2 starts a new process
@@ -128,12 +135,12 @@ function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number):
     await logbook.until('the lock is taken over', () => Number(recipes.read('heir')));
     const tookMs = Number(recipes.read('heir')) - killedAt;
     console.log(`${seconds(tookMs)} until the lock of the killed ${role} had a new holder`);
-    assert(tookMs > 0 && tookMs < takeoverMsMax, `The takeover took ${tookMs} ms`);
+    assertWaitedForLease(tookMs);
     const losses = others.flatMap((page) => page.incidents).filter(({ type }) => type === 'loss');
     assert.deepEqual(losses, []);
   };
   const costs = role === 'voter' && count < 3 ? 'a founding' : 'some locks';
-  return logbook.runStep(`kill -9 of a ${role} of ${count}`, costs, step, waiter && takeoverMsMax);
+  return logbook.runStep(`kill -9 of a ${role} of ${count}`, costs, step, waiter && gapMsMax);
 }
 
 /** Three clients pay until `work` has ended. Each request must succeed. */

@@ -7,7 +7,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createPeer } from 'lockmesh';
 
-/** Far longer than the check waits, so only the quick takeover can pass. */
+/** Far longer than the check waits, so only a takeover can pass. */
 const lease = 600_000;
 const ports = { a: 7401, b: 7402 };
 const folder = process.env.RUN_FOLDER;
@@ -89,7 +89,9 @@ async function dieWithLocks(peers) {
 async function takeOver(peers) {
   await noted('a stays');
   const takeovers = Object.entries(peers).map(async ([name, peer]) => {
+    const since = Date.now();
     await takeTurn(peer, name);
+    note(`has waited for ${name} ${Date.now() - since}`);
     await peer.close();
   });
   note('waits');

@@ -5,6 +5,7 @@ import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LeaderTerm, Lock } from '../../../../src/peer/index.ts';
 import { takeOrders } from '../../../support/parent.ts';
+import { production } from '../in-use.ts';
 import { type Event, intervalMs, jobCount } from './verdict.ts';
 
 export interface Setup {
@@ -25,6 +26,7 @@ const concurrentHashes = 8;
 const hashMs = 100;
 
 const { discover, library, logFile }: Setup = JSON.parse(process.argv[2] ?? '');
+Object.assign(process.env, production);
 const { createPeer }: typeof import('../../../../src/peer/index.ts') = await import(library);
 const peer = await createPeer({ discover, logger: false });
 peer.on('warning', ({ message, type }) => log({ type: 'warning', kind: type, message }));

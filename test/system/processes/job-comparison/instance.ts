@@ -4,6 +4,7 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerOptions } from '../../../../src/peer/index.ts';
 import { takeOrders } from '../../../support/parent.ts';
+import { production } from '../in-use.ts';
 import type { Scenario } from './scenarios.ts';
 import type { Event } from './verdict.ts';
 
@@ -30,6 +31,7 @@ const signals = { kill: 'SIGKILL', exit: 'SIGTERM', pause: 'SIGSTOP', 'pause-vot
 
 const setup: Setup = JSON.parse(process.argv[2] ?? '');
 const { busyMs, fault, jobs, kind, workMs } = setup.scenario;
+if (setup.scenario.layout === 'single-host') Object.assign(process.env, production);
 const { createPeer }: typeof import('../../../../src/peer/index.ts') = await import(setup.library);
 const peer = await createPeer({ ...setup.options, logger: false });
 const cell = new Int32Array(new SharedArrayBuffer(4));
