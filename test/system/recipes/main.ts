@@ -25,6 +25,7 @@ import { pageBehindHttps, pageBehindNginx } from './page-proxy.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
 import { alertsUnderPm2, underPrometheus, withPromtool } from './prometheus.ts';
+import { outliveHolder } from './running-statement.ts';
 import { withS3 } from './s3.ts';
 import { withSchedulers } from './schedulers.ts';
 import { simulateNest, simulateServers } from './simulated.ts';
@@ -54,6 +55,7 @@ const cases = {
   'the recipes for umzug, tokens, tus, verrou and a move from Redis work': withLibraries,
   'the SQL for PostgreSQL rejects a stale holder, and outlasts an unresponsive one':
     fenceInPostgres,
+  'a statement that outlives its holder in PostgreSQL loses no update': outliveHolder,
   'the SQL for MySQL does the same on MariaDB': fenceInMariaDb,
   'knex migrates after a crash only if its own lock is freed': knexAfterCrash,
   'the recipe for S3 rejects a stale holder, and repeats a write after a conflict': withS3,

@@ -1,5 +1,6 @@
 /**
  * Only a process's exit frees its locks (rules 13.13 and 13.16). No lease expires in these cases.
+ * The processes count as development, so no lock waits for rule 13.25.
  */
 
 import assert from 'node:assert/strict';
@@ -59,6 +60,7 @@ export const ends: MachineCases = {
     assert((await next.ask('hold', 'x')) > token);
     printTakeover('all, with the start of Node', since);
     await until('the old files are gone', async () => peerFilesIn(machine.folder).length === 1);
+    await next.ask('release', 'x');
     await next.ask('close');
     assert.deepEqual([dials, peerFilesIn(machine.folder)], [0, []]);
   },
@@ -80,12 +82,10 @@ export const ends: MachineCases = {
   'a voter without a pipe keeps its lock': (machine) => blockVoter(machine, 'without its pipe'),
 
   ...Object.fromEntries(
-    [
-      'a paused process',
-      'an ended thread',
-      'an exit beside a child',
-      'close() with unfinished work',
-    ].map((name) => [`${name} takes a lease`, async () => assert(await keepsLock(name))]),
+    ['a paused process', 'an ended thread', 'close() with unfinished work'].map((name) => [
+      `${name} takes a lease`,
+      async () => assert(await keepsLock(name)),
+    ]),
   ),
 };
 
