@@ -54,6 +54,7 @@ describe('flags', () => {
     [['--suite', 'service', '--systems', 'lockmesh-7'], 'Cannot measure lockmesh-7'],
     [['--suite', 'discovery', '--systems', 'redis'], 'Cannot run suite discovery with --systems'],
     [['--suite', 'discovery', '--quick', '--measures', 'mesh30'], 'Cannot measure mesh30'],
+    [['--suite', 'single-host', '--measures', 'hot'], 'suite single-host with --measures hot'],
     [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
     [['--measures', 'lingering'], 'Cannot measure lingering'],
   ])('%j is rejected', (args, message) => {

@@ -88,6 +88,12 @@ export interface WaiterFlags extends CommonFlags {
   readonly measures: readonly WaiterMeasure[];
 }
 
+/** What a free lock costs in single-host mode, next to the last release. */
+export interface SingleHostFlags extends CommonFlags {
+  readonly suite: 'single-host';
+  readonly quick: boolean;
+}
+
 export type Flags =
   | SpeedFlags
   | ServiceFlags
@@ -96,11 +102,13 @@ export type Flags =
   | PermitFlags
   | ScheduleFlags
   | BatchFlags
-  | WaiterFlags;
+  | WaiterFlags
+  | SingleHostFlags;
 
 const scheduleSizes = ['2000x1', '2000x3', '20000x1', '20000x3'];
 
-const suitesText = 'speed, service, permits, schedules, batches, waiters, discovery or scale';
+const suitesText =
+  'speed, service, permits, schedules, batches, waiters, single-host, discovery or scale';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
@@ -109,10 +117,12 @@ export const usage: string = `Usage: npm run bench -- [options]
                    schedules, what jobs cost to register and to run,
                    batches, how long a batch of jobs takes,
                    waiters, what a crashed waiter or a handoff costs,
+                   single-host, what a free lock costs next to the last release,
                    discovery, what a mesh with discover costs, or
                    scale, what it costs with cached locks, and with many locks, voters or jobs
   --json           finish with a line of JSON
-  --rounds N       measurements per figure; the median is reported (3; batches: 1)
+  --rounds N       measurements per figure; the median is reported
+                   (3; batches: 1; single-host: 5)
   --measures A,B   only these; for speed: ${measureNames.join(', ')};
                    for service: ${serviceSettings.join(', ')};
                    for permits: ${permitMeasures.join(', ')};
@@ -141,7 +151,7 @@ export function parseFlags(args: readonly string[]): Flags {
     },
   });
   const { json, quick, suite } = values;
-  const rounds = values.rounds ?? (suite === 'batches' ? '1' : '3');
+  const rounds = values.rounds ?? { batches: '1', 'single-host': '5' }[suite] ?? '3';
   const common = { json, rounds: countOf('rounds', rounds) };
   if (suite === 'service') {
     const whole = wholeService({ ...common, quick });
@@ -184,6 +194,10 @@ export function parseFlags(args: readonly string[]): Flags {
     refuse(suite, { '--systems': values.systems });
     const measures = namesIn('measures', values.measures, waiterMeasures) ?? waiterMeasures;
     return { suite, ...common, quick, measures };
+  }
+  if (suite === 'single-host') {
+    refuse(suite, { '--measures': values.measures, '--systems': values.systems });
+    return { suite, ...common, quick };
   }
   if (suite !== 'speed') {
     throw new TypeError(`Cannot run suite ${suite}: --suite takes ${suitesText}`);

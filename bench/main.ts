@@ -7,8 +7,8 @@
  * `busy.redis.pairP99Ms`. A failed measurement prints the reason, produces no figures, and sets the
  * exit code to 1. The keys depend on the suite:
  *
- * - `service`, `permits`, `scale`, `batches` and `waiters`: `medians` and `figures`. Each figure is
- *   a number, or `null` if a measurement is missing.
+ * - `service`, `permits`, `scale`, `batches`, `waiters` and `single-host`: `medians` and `figures`.
+ *   Each figure is a number, or `null` if a measurement is missing.
  * - `discovery`: `medians` and `ratios`.
  * - `schedules`: `medians`, by jobs, instances, version and due time, as in
  *   `2000.3.today.first.cpuMs`.
@@ -26,6 +26,7 @@ import { runPermits } from './permits/suite.ts';
 import { runScale } from './scale/suite.ts';
 import { runSchedules } from './schedules/suite.ts';
 import { runService } from './service/suite.ts';
+import { runSingleHost } from './single-host/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
 import { runWaiters } from './waiters/suite.ts';
@@ -68,6 +69,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runBatches(flags, stage);
     case 'waiters':
       return runWaiters(flags, stage);
+    case 'single-host':
+      return runSingleHost(flags, stage);
     case 'permits':
       return runPermits(flags, stage);
   }

@@ -2,7 +2,8 @@
  * A peer of lockmesh with `discover`. It starts only at `join`, so that all can start at once.
  */
 
-import { createPeer, type Peer, type PeerOptions } from 'lockmesh';
+import { pathToFileURL } from 'node:url';
+import type { Peer, PeerOptions } from 'lockmesh';
 import type { LockClient } from './lock-client.ts';
 import type { DiscoverSetup } from './setup.ts';
 
@@ -10,6 +11,8 @@ import type { DiscoverSetup } from './setup.ts';
 const discoveryDelayMs = 1_000;
 
 export async function connectDiscover(setup: DiscoverSetup): Promise<LockClient> {
+  const library = setup.entry === undefined ? 'lockmesh' : pathToFileURL(setup.entry).href;
+  const { createPeer }: typeof import('lockmesh') = await import(library);
   let started: Peer | null = null;
   const peer = (): Peer => {
     if (started === null) throw new Error('The peer has not joined a mesh yet');

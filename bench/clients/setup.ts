@@ -51,6 +51,8 @@ export interface DiscoverSetup {
   readonly type: 'discover';
   readonly source: string | { readonly port: number; readonly ports: readonly number[] };
   readonly leaseMs: number;
+  /** The path of a module that exports `createPeer`. The default is the last build. */
+  readonly entry?: string;
 }
 
 /** A bare server over WebSockets, on a free port that it tells. */
