@@ -111,7 +111,7 @@ async function runInFolder(
   console.log(logbook.judge());
 }
 
-/** The killed instance's home lock moves after a lease. Free locks do not wait, and none is lost. */
+/** Only the killed instance's locks wait, for about a lease. No other instance loses a lock. */
 function killOne(recipes: Recipes, logbook: Logbook, role: Role, count: number): Promise<void> {
   const [victim] = role === 'voter' ? logbook.voters() : logbook.members();
   assert(victim, `No ${role} runs`);
