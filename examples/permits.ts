@@ -25,13 +25,14 @@ console.log(`at most ${most} exports ran at once`);
 console.log(`in slots ${[...slots].toSorted().join(' and ')}`);
 
 const [a, b, c] = peers;
-await using first = await a.acquireAny(['gpu:0', 'gpu:1']);
-await using second = await b.acquireAny(['gpu:0', 'gpu:1']);
+const first = await a.acquireAny(['gpu:0', 'gpu:1']);
+const second = await b.acquireAny(['gpu:0', 'gpu:1']);
 console.log(`a and b have different cards: ${first.name !== second.name}`);
 console.log(`c gets one: ${(await c.tryAcquireAny(['gpu:0', 'gpu:1'])) !== null}`);
 await first.release();
 const third = await c.acquireAny(['gpu:0', 'gpu:1']);
 console.log(`c gets the card that a releases: ${third.name === first.name}`);
+await Promise.all([second.release(), third.release()]);
 await Promise.all(peers.map((peer) => peer.close()));
 rmSync(discover, { recursive: true });
 
