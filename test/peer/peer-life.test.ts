@@ -79,7 +79,7 @@ describe('ready()', () => {
 });
 
 describe('close()', () => {
-  test('rejects new and waiting claims, and releases held locks', async () => {
+  test('rejects new and waiting claims, and aborts the holders', async () => {
     const { world, a, b } = await meshOfThree();
     const held = await world.run(a.acquire('x'));
     const waiting = errorOf(a.acquire('x'));
@@ -91,6 +91,7 @@ describe('close()', () => {
     expect(held.held).toBe(false);
     expect(await waiting).toBeInstanceOf(PeerClosedError);
     await expect(a.acquire('y')).rejects.toBeInstanceOf(PeerClosedError);
+    void held.release();
     await world.run(closed);
     // No time has passed, so the release was sent before the links closed.
     expect((await next).held).toBe(true);

@@ -87,7 +87,7 @@ test('calls that are queued for a permit finish, and new calls are rejected', as
   expect(done).toBe(12);
 });
 
-test('when the drain times out, waiting calls reject and held locks are released', async () => {
+test('when the drain times out, waiting calls reject and holders are aborted', async () => {
   const { world, a, b } = await meshOfThree();
   const locks = [await world.run(a.acquire('own')), await world.run(b.acquire('theirs'))];
   const calls = [a.acquire('theirs'), a.semaphore('cards', 1).acquire()];
@@ -97,13 +97,15 @@ test('when the drain times out, waiting calls reject and held locks are released
   const closed = a.close({ drain });
   await world.advance(drain - 1);
   expect(locks.map(({ held }) => held)).toEqual([true, true]);
-  await world.run(closed, 1_000);
+  await world.advance(1);
   expect(locks.map(({ held }) => held)).toEqual([false, true]);
   expect(locks[0]?.signal.reason).toBeInstanceOf(PeerClosedError);
   const codes = (await results).map((result) => {
     return result.status === 'rejected' ? result.reason.code : 'granted';
   });
   expect(codes).toEqual(['ERR_PEER_CLOSED', 'granted', ...Array(8).fill('ERR_PEER_CLOSED')]);
+  for (const lock of [locks[0], await calls[1]]) void lock?.release();
+  await world.run(closed);
 });
 
 test('a drain does not wait for a claim that has timed out or been aborted', async () => {
