@@ -1,6 +1,5 @@
 /** A process or thread that holds locks in single-host mode, and can exit in many ways. */
 
-import { spawn } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import { promises, readSync, unlinkSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -43,7 +42,6 @@ export interface HolderCalls {
   release(name: string): Promise<void> | undefined;
   isFree(name: string): Promise<boolean>;
   close(): Promise<void>;
-  startChild(): void;
   /** Adds an abort listener to a lock. `mark` creates the file `aborted` in the directory. */
   onAbort(name: string, action: 'exit' | 'kill' | 'mark' | 'release'): void;
   exit(): void;
@@ -115,8 +113,6 @@ const calls: HolderCalls = {
     return lock !== null;
   },
   close: () => peer.close(),
-  // The child reads from the test, so it outlives this process but not the test.
-  startChild: () => void spawn(isWindows ? 'cmd' : 'cat', { stdio: [4, 'ignore', 'ignore'] }),
   onAbort(name, action) {
     locks.get(name)?.signal.addEventListener('abort', () => {
       if (action === 'exit') process.exit(1);
@@ -130,7 +126,6 @@ const calls: HolderCalls = {
     throw new Error('An uncaught exception');
   },
   exitInRead() {
-    // `readFile` would be a single task on a thread, which never uses io_uring.
     void promises.open(library);
     process.exit(1);
   },

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { until } from '../until.ts';
@@ -34,11 +34,11 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
     await holder.end('kill');
   },
   'a killed lockmesh run': async (machine) => (await machine.run('x')).end('kill'),
-  'an exit beside a child': besideChild('exit'),
-  'an exception beside a child': besideChild('crash'),
-  'an exit in a file operation with io_uring': async (machine) => {
-    machine.env = { UV_USE_IO_URING: '1' };
-    await holdAndEnd(await machine.start(), 'exitInRead');
+  'an exit with the mark of 0.8.0': async (machine) => {
+    const holder = await machine.start();
+    // 0.8.0 sets this mode if it exits while a child process or a thread is running.
+    chmodSync((await holder.ask('state')).file, 0o700);
+    await holdAndEnd(holder, 'exit');
   },
   'an exit, before its proof': async (machine) => {
     await holdAndEnd(await machine.start({ discoveryDelay: 60_000 }), 'exit');
@@ -87,14 +87,6 @@ function paused(how: Parameters<HolderCalls['pause']>[0], expected: string): Cas
     holder.post('pause', how);
     if (process.platform === 'win32') return; // its file is no socket
     await until(`a dial gives ${expected}`, async () => (await dial(file)) === expected);
-  };
-}
-
-function besideChild(how: 'exit' | 'crash'): Case {
-  return async (machine) => {
-    const holder = await machine.start();
-    await holder.ask('startChild');
-    await holdAndEnd(holder, how);
   };
 }
 
