@@ -3,6 +3,7 @@
  * refer to events and lanes by index.
  */
 
+import { isAdoptionMarker, vanishedHolderOf } from '../../protocol/model/adoption.ts';
 import type { FrameArrived } from '../../protocol/model/input.ts';
 import type { Resource } from '../../protocol/model/message.ts';
 import type { SendFrame } from '../../protocol/model/output.ts';
@@ -116,8 +117,11 @@ function holdsOf(
     const { input, outputs } = event;
     if (input.type === 'release') end(`${process} ${input.claim}`, index, 'released');
     for (const { claim, token } of claimsHeldFrom(event)) {
+      const resources = names.ofClaim(event, claim);
+      // Voters hold an adopted lock together, which would look like a violation (rule 13.25).
+      if (vanishedHolderOf(resources) !== null) continue;
       const lane = lanes.indexOf(event.lane);
-      const holds = names.ofClaim(event, claim).map(({ name, mode }): TimelineHold => {
+      const holds = resources.map(({ name, mode }): TimelineHold => {
         const what = { resource: name, mode, lane, token };
         return { ...what, from: index, to: trace.length - 1, end: 'not known' };
       });
@@ -145,7 +149,7 @@ function faultsOf(trace: Trace, lanes: readonly string[]): readonly TimelineFaul
 }
 
 function namesOf(resources: readonly Resource[]): readonly string[] {
-  return [...new Set(resources.map(({ name }) => name))];
+  return [...new Set(resources.map(({ name }) => name))].filter((it) => !isAdoptionMarker(it));
 }
 
 /** Message types whose round belongs to the receiver. In all others, it belongs to the sender. */
