@@ -59,9 +59,11 @@ test('callers that do not fit in the queue reject when the peer closes', async (
   const held = await world.run(Promise.all([...'0123456789abcde'].map((it) => a.acquire(it))));
   const calls = held.map((lock) => errorOf(a.runOnce('x', () => {}, { holding: [lock] })));
   await world.advance(100);
-  await world.run(a.close());
+  const closed = a.close();
   for (const error of await world.run(Promise.all(calls)))
     expect(error.code).toBe('ERR_PEER_CLOSED');
+  for (const lock of held) void lock.release();
+  await world.run(closed);
 });
 
 test.each([1, 2, 5])(

@@ -249,7 +249,7 @@ describe('a peer that cannot acquire locks', () => {
 
   test('reports after a full shutdown that the new voters can form a mesh alone', async () => {
     const mesh = await meshOf('abc', {}, true);
-    await mesh.world.run(mesh.peer('a').acquire('x'));
+    await mesh.world.run(mesh.peer('a').withLock('x', () => {}));
     await mesh.stop('abc');
     await mesh.start('a', 'ade');
     await mesh.world.advance(2 * leaseMs);

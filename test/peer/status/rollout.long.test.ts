@@ -23,6 +23,7 @@ describe.each([
     await mesh.roll('abc', 'abc');
     expect(await mesh.outcome()).toMatchObject({ voters: 'abc', members: true });
     expect(lock.held).toBe(true);
+    lock.signal.addEventListener('abort', () => void lock.release());
     await mesh.stop('de');
     expect(await mesh.outcome()).toMatchObject({ voters: 'abc', members: false });
   });
@@ -80,7 +81,7 @@ describe.each([
 
   test.each(['ade', 'abd', 'a', 'def'])('after a full shutdown, %s can start', async (voters) => {
     const mesh = await Operator.of('abc', {}, hasDisks);
-    const { token } = await mesh.world.run(mesh.peer('a').acquire('x'));
+    const token = await mesh.world.run(mesh.peer('a').withLock('x', (lock) => lock.token));
     await mesh.stop('abc');
     await mesh.start(voters, voters);
     expect(await mesh.outcome()).toMatchObject({ voters, members: false });
@@ -108,7 +109,7 @@ describe.each([
 
   test('a voter grants no lock alone if its desired voters bootstrapped without it', async () => {
     const mesh = await Operator.of('a', {}, hasDisks);
-    await mesh.world.run(mesh.peer('a').acquire('y'));
+    await mesh.world.run(mesh.peer('a').withLock('y', () => {}));
     await mesh.stop('a');
     await mesh.start('bc', 'abc');
     await mesh.world.run(mesh.peer('b').acquire('x'), 2 * leaseMs);
