@@ -79,6 +79,7 @@ test('a waiting voter does not take over a link that the old process has lost', 
   await openPeer(world, { ...member, secret: voter.secret });
   await world.advance(15_000);
   expect([lock.held, next.status().state]).toEqual([true, 'starting']);
+  void lock.release();
   await world.run(old.close());
   await world.run(next.ready(), 13_000);
 });

@@ -84,8 +84,9 @@ test('the signal aborts immediately, and a callback that obeys it causes no dela
 test('a callback that hangs keeps only its own lock', async () => {
   const { world, a, b } = await busy('x', (peer, work) => peer.locks.request('x', work));
   void a.locks.request('obeys', ({ signal }) => untilAborted(signal));
-  await world.run(a.acquire('plain'));
+  const plain = await world.run(a.acquire('plain'));
   void a.close();
+  void plain.release();
   await world.run(b.acquire(['obeys', 'plain']));
   expect(await world.run(b.tryAcquire('x'))).toBeNull();
 });

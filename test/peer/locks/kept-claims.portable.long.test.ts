@@ -107,6 +107,8 @@ test.each(['waiting', 'granted'])('close() leaves no timer if the claims are %s'
   const { world, a, b, c, taken, own } = await afterWaits(2);
   if (state === 'granted') for (const permit of [...taken, ...own]) await permit.release();
   await world.settle();
-  await world.run(Promise.all([a, b, c].map((peer) => peer.close())));
+  const closed = Promise.all([a, b, c].map((peer) => peer.close()));
+  for (const permit of [...taken, ...own]) void permit.release();
+  await world.run(closed);
   expect(world.timers.size).toBe(0);
 });

@@ -131,7 +131,7 @@ test('a candidate for leader does not count as a waiting call', async () => {
 
 test("a job's wait for a permit is not the longest wait, unlike other nested waits", async () => {
   const { world, a, b, c, m, of } = await measuredMesh();
-  await world.run(Promise.all([m.semaphore('s', 1).acquire(), m.acquire('x')]));
+  const held = await world.run(Promise.all([m.semaphore('s', 1).acquire(), m.acquire('x')]));
   const request = (peer) => (run) =>
     peer.semaphore('s', 1).request(() => {}, { signal: run.signal });
   void a.schedule('digest', '0 3 1 6 *', request(a)).run();
@@ -140,6 +140,7 @@ test("a job's wait for a permit is not the longest wait, unlike other nested wai
   await world.advance(2_000);
   expect(await of('a')).toMatchObject({ calls_waiting: 1, longest_wait_seconds: 0 });
   for (const id of 'bc') expect((await of(id)).longest_wait_seconds).toBeGreaterThan(1);
+  for (const lock of held) void lock.release();
 });
 
 test('jobs that wait for the work of runOnce count as waiting, and not as failed', async () => {
@@ -158,9 +159,9 @@ test('jobs that wait for the work of runOnce count as waiting, and not as failed
 test('metrics show losses by reason, and a missing quorum', async () => {
   const { world, a, b, c, of } = await measuredMesh({ allowSteal: true });
   await world.run(Promise.all([a.acquire('x'), a.acquire('y'), a.acquire('z', { maxHold: 100 })]));
-  await world.run(b.acquire('y', { steal: true }), 200);
+  const stolen = await world.run(b.acquire('y', { steal: true }), 200);
   expect(await of('a')).toMatchObject({ links: 3, ready: 1, voters_needed: 2, voters_voting: 3 });
-  await world.run(Promise.all([b.close(), c.close()]));
+  await world.run(Promise.all([stolen.release(), b.close(), c.close()]));
   await world.run(errorOf(a.acquire('w')), 11_000);
   expect(await of('a')).toMatchObject({
     'failures_total no-quorum': 1,
