@@ -3,7 +3,7 @@
 import { PeerClosedError } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, isReady } from './deployed-run.ts';
-import { type Held, kill, othersThan, take } from './stories-of-takeover.ts';
+import { type Held, kill, othersThan, take, waitMsOf } from './stories-of-takeover.ts';
 
 type Mishap = 'crash' | 'close' | 'short pause' | 'long pause';
 
@@ -67,8 +67,9 @@ export class Holders {
   }
 
   /**
-   * Within so many seconds, each survivor gets a free lock and the locks of the ended processes.
-   * Its own locks outlast their old deadlines, and then go to their waiters.
+   * Within so many seconds, each survivor gets a free lock. The locks of the ended processes move
+   * after their wait (rule 13.25). A survivor's own locks outlast their old deadlines, and then go
+   * to their waiters.
    */
   async judge(terms: { mayLose?: boolean; seconds?: number } = {}): Promise<void> {
     const run = this.#run;
@@ -76,13 +77,17 @@ export class Holders {
     const survivors = run.deployment.instances.filter(({ isUp }) => isUp);
     const waiters = this.#waiters.filter(({ node }) => node.isUp);
     const heirs = waiters.filter(({ holder }) => !holder.isUp).map(({ served }) => served);
-    await run.within(seconds, Promise.all([...heirs, ...survivors.map((node) => take(node))]));
+    await run.within(seconds, Promise.all(survivors.map((node) => take(node))));
+    const leftMs = run.platformEffects.endedAt + waitMsOf(run) - run.sim.now;
+    const moved = run.within(Math.max(0, leftMs / 1_000) + 1, Promise.all(heirs));
     await run.pass(run.sim.random.pick([0.5, 11]));
     for (const lock of survivors.flatMap((node) => this.#locks.get(node) ?? [])) {
       run.check('kept', lock.held || mayLose, `${lock.name} is lost: ${lock.signal.reason}`);
       await lock.release();
     }
-    await run.within(mayLose ? 11 : 1, Promise.all(waiters.map(({ served }) => served)));
+    const others = waiters.filter(({ holder }) => holder.isUp).map(({ served }) => served);
+    await run.within(mayLose ? 11 : 1, Promise.all(others));
+    await moved;
   }
 }
 

@@ -8,7 +8,7 @@ import type { SimNode } from '../../../src/sim/index.ts';
 import type { DeployedRun, DeployedStory } from './deployed-run.ts';
 import { Holders } from './holders.ts';
 import { hasQuorum, meshOf, startFirstInLine } from './stories-of-bootstrap.ts';
-import { kill, othersThan, quiet, take, takeEachKind } from './stories-of-takeover.ts';
+import { exit, kill, othersThan, quiet, take, takeEachKind } from './stories-of-takeover.ts';
 
 type Call = (peer: Peer, name: string, work: () => Promise<void>) => Promise<unknown>;
 
@@ -29,7 +29,7 @@ function scripts(call: Call, closingShare: number): DeployedStory {
       await run.promptly(call(node.peer, random.pick(names), work));
       if (random.chance(closingShare)) await run.within(2.5, node.stop());
       else if (random.chance(0.5)) await sim.sleep(1);
-      kill(run, node);
+      exit(run, node);
     };
     await Promise.all(Array.from({ length: random.pick([3, 6, 6, 12]) }, script));
     deployment.add({ boot: 0 });
@@ -88,7 +88,7 @@ async function serveCrowd(run: DeployedRun): Promise<void> {
     await node.peer.locks.request('p', () => run.pass(0.02, 0.08));
     meshes.add(meshOf(node));
     await run.sim.sleep(2);
-    kill(run, node);
+    exit(run, node);
   };
   await run.within(5, Promise.all(Array.from({ length: 10 }, script)));
   run.check('gap', meshes.size === 1, `Ten scripts have needed ${meshes.size} meshes`);

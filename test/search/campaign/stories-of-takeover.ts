@@ -2,6 +2,7 @@
 
 import { type Lock, LockmeshError, type Peer } from '../../../src/peer/index.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
+import { runStateOf } from '../../support/sim-internals.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
 import { cut } from './stories-of-bootstrap.ts';
 
@@ -19,8 +20,24 @@ export function kill({ deployment, sim }: DeployedRun, { id }: SimNode): void {
   deployment.kill(id, { network: sim.random.pick(['reset', 'reset, tail lost'] as const) });
 }
 
+/** Like `process.exit()`, which also saves the exact list of locks in use (rule 13.25). */
+export function exit(run: DeployedRun, node: SimNode): void {
+  void runStateOf(run.sim).world.hosts.get(node.id)?.process.inUse?.close();
+  kill(run, node);
+}
+
 export function take({ peer }: SimNode, name = 'y'): Promise<void> {
   return peer.locks.request(name, () => {});
+}
+
+/** How long a lock that was in use waits after its holder has vanished (rule 13.25). */
+export function waitMsOf({ platformEffects }: DeployedRun): number {
+  return Math.min(platformEffects.leaseMs, 10_000);
+}
+
+/** The holder of `y` has just vanished. A free lock takes a second, and `y` the wait on top. */
+export async function takeOver(run: DeployedRun, node: SimNode, y: Promise<unknown>): Promise<void> {
+  await Promise.all([run.within(1, take(node, 'z')), run.within(waitMsOf(run) / 1_000 + 1, y)]);
 }
 
 async function join(run: DeployedRun): Promise<SimNode> {
@@ -29,7 +46,7 @@ async function join(run: DeployedRun): Promise<SimNode> {
   return node;
 }
 
-/** The next grant comes within a second, and no other process loses a lock. */
+/** Only the holder's own lock waits, and no other process loses a lock. */
 function killHolder(role: 'voter' | 'member', warm: number): DeployedStory {
   const play = async (run: DeployedRun): Promise<void> => {
     const holder = run.pick(role);
@@ -43,8 +60,8 @@ function killHolder(role: 'voter' | 'member', warm: number): DeployedStory {
     kill(run, holder);
     // Simulated wall clocks differ a little, and the new process must not seem the oldest.
     if (run.sim.random.chance(0.5)) run.deployment.add({ boot: run.ms(0.1, 0.6) });
-    await run.within(1, early ?? ask());
-    await run.pass(11);
+    await takeOver(run, run.sim.random.pick(others), early ?? ask());
+    await run.pass(1);
   };
   return { ...folder, warm, play };
 }
@@ -200,7 +217,7 @@ async function killNewVoter(run: DeployedRun): Promise<void> {
   await voter.peer.acquire('y');
   await run.pass(0, 0.2);
   kill(run, voter);
-  await run.within(1, take(survivor));
+  await takeOver(run, survivor, take(survivor));
 }
 
 /** Most voters are killed. Each survivor waits for the lock of the other, until its release. */

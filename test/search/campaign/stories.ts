@@ -18,6 +18,7 @@ import { storiesOfFirewalls } from './stories-of-firewalls.ts';
 import { storiesOfJobs } from './stories-of-jobs.ts';
 import { storiesOfKubernetes } from './stories-of-kubernetes.ts';
 import { storiesOfLastingFaults } from './stories-of-lasting-faults.ts';
+import { storiesOfLocksInUse } from './stories-of-locks-in-use.ts';
 import { storiesOfOrdinaryDays } from './stories-of-ordinary-days.ts';
 import { storiesOfOwnDisks } from './stories-of-own-disks.ts';
 import { storiesOfPermits } from './stories-of-permits.ts';
@@ -72,6 +73,7 @@ export const ofDiscovery: Stories<DeployedStory> = gather<DeployedStory>([
   [1, storiesOfKubernetes],
   [1, storiesOfUnlistedPeers],
   [1, storiesOfTakeover],
+  [1, storiesOfLocksInUse],
   [1, storiesOfSurvivors],
   [1, storiesOfExitedVoters],
   [1, storiesOfAnnouncements],

@@ -18,10 +18,17 @@ import { watchDeadlockProgress } from './deadlock-progress.ts';
 export type WatchModel = (model: MeshModel, onViolation: OnViolation) => void;
 
 /** The checks that assume bounded clock drift, as `exclusion` does (protocol section 1). */
-const timedChecks: readonly string[] = ['circles', 'one-mesh', 'records', 'survival', 'told-first'];
+const timedChecks: readonly string[] = [
+  'circles',
+  'in-use',
+  'one-mesh',
+  'records',
+  'survival',
+  'told-first',
+];
 
 /** The checks that rely on the discovery assumption, as `exclusion` does (section 13). */
-const oneMeshChecks: readonly string[] = ['one-mesh', 'told-first'];
+const oneMeshChecks: readonly string[] = ['in-use', 'one-mesh', 'told-first'];
 
 interface RunChecks {
   readonly model: MeshModel;

@@ -18,6 +18,7 @@ const liveChecks: readonly string[] = [
   'rest',
   'takeover',
   'carry',
+  'in-use',
   'looking',
 ];
 
