@@ -78,6 +78,7 @@ export class Holders {
     const waiters = this.#waiters.filter(({ node }) => node.isUp);
     const heirs = waiters.filter(({ holder }) => !holder.isUp).map(({ served }) => served);
     await run.within(seconds, Promise.all(survivors.map((node) => take(node))));
+    await run.pass(0.001); // `endedAt` is set at the end of a turn
     const leftMs = run.platformEffects.endedAt + waitMsOf(run) - run.sim.now;
     const moved = run.within(Math.max(0, leftMs / 1_000) + 1, Promise.all(heirs));
     await run.pass(run.sim.random.pick([0.5, 11]));

@@ -7,6 +7,7 @@
 import type { Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { close } from './stories-of-ordinary-days.ts';
 import { exit, kill, othersThan, quiet, take, waitMsOf } from './stories-of-takeover.ts';
 
 type Work = () => Promise<void>;
@@ -101,14 +102,17 @@ async function takeUnused(run: DeployedRun, holder: SimNode, other: SimNode): Pr
   return ['released', 'cached', 'awaited', ...(isCalm ? ['stale'] : [])];
 }
 
-/** Resolves when the holder's process is gone. @returns how long its locks may wait at most */
-async function vanish(run: DeployedRun, holder: SimNode): Promise<number> {
+async function stop(run: DeployedRun, node: SimNode): Promise<void> {
+  if (node.isUp) await close(run, node, { drain: 0 });
+  else kill(run, node);
+}
+
+/** Resolves when the holder's process is gone. */
+async function vanish(run: DeployedRun, holder: SimNode): Promise<void> {
   const how = run.sim.random.pick(['kill', 'exit', 'close'] as const);
-  if (how === 'close') await run.deployment.remove(holder.id);
+  if (how === 'close') await stop(run, holder);
   else if (how === 'exit') exit(run, holder);
   else kill(run, holder);
-  // Nothing proves the exit of a peer that has closed, so its session lasts for a lease.
-  return how === 'close' ? run.platformEffects.leaseMs : waitMsOf(run);
 }
 
 /** Changes the voters or the mesh. Each pause is over when this resolves. */
@@ -123,9 +127,9 @@ async function disturb(run: DeployedRun): Promise<void> {
     return await sim.sleep(ms);
   }
   if (fault === 'kill') kill(run, node);
-  if (fault === 'close') await deployment.remove(node.id);
+  if (fault === 'close') await stop(run, node);
   if (fault === 'stop all') {
-    if (sim.random.chance(0.5)) await deployment.scale(0);
+    if (sim.random.chance(0.5)) await Promise.all(instances.map((each) => stop(run, each)));
     else for (const each of instances) kill(run, each);
   }
   if (fault !== 'add' && deployment.instances.length > 0 && sim.random.chance(0.4)) return;
@@ -165,7 +169,7 @@ async function play(run: DeployedRun, hasFaults: boolean): Promise<void> {
   await run.pass(0, sim.random.pick([0, 0.5, 12]));
   const [other] = othersThan(run, holder);
   const unused = other === undefined ? [] : await takeUnused(run, holder, other);
-  const mostMs = await vanish(run, holder);
+  await vanish(run, holder);
   vanishedAt = sim.now;
   if (other === undefined) deployment.add({ boot: 100 });
   else if (!hasFaults || sim.random.chance(0.5)) {
@@ -179,7 +183,7 @@ async function play(run: DeployedRun, hasFaults: boolean): Promise<void> {
     await disturb(run);
     await run.pass(0, (sim.random.pick([0.001, 0.03, 0.2]) * waitMs) / 1_000);
   }
-  await sim.sleep(Math.max(0, vanishedAt + mostMs - sim.now) + 1_000);
+  await sim.sleep(Math.max(0, vanishedAt + waitMs - sim.now) + 1_000);
   run.check('in-use', working.size === 0, `${[...working]} still wait 1 s after their time`);
 }
 
