@@ -36,6 +36,10 @@ export class InUseFiles implements InUseLists {
     });
   }
 
+  hasFinalList(address: string): boolean {
+    return this.contents.has(`${address}.end`);
+  }
+
   writerOf(process: Actor & Pick<Runtime, 'setTimer'>): InUseWriter {
     let owner: InUseOwner | null = null;
     let timer: Timer | undefined;
@@ -45,7 +49,7 @@ export class InUseFiles implements InUseLists {
       const all = locks.flatMap(({ resources }) => resources);
       const resources = [...new Map(all.map((it) => [`${it.mode} ${it.name}`, it])).values()];
       const untilUs = this.#kernel.nowUs + owner.waitMs() * 1_000;
-      if (locks.length === 0) this.contents.delete(name);
+      if (locks.length === 0 && name === owner.address) this.contents.delete(name);
       else this.contents.set(name, { holder: owner.id, resources, untilUs });
     };
     const rewrite = (): void => {
@@ -71,11 +75,12 @@ export class InUseFiles implements InUseLists {
         timer?.cancel();
         timer = process.setTimer(clearMs, rewrite);
       },
-      close: () => {
+      close: (leavesClaims) => {
         if (owner === null) return null;
         timer?.cancel();
         // Peers read the last list even while they are still linked to its owner.
-        write(`${owner.address}.end`, owner.locks());
+        const locks = owner.locks();
+        if (leavesClaims || locks.length > 0) write(`${owner.address}.end`, locks);
         write(owner.address, []);
         owner = null;
         return null;
