@@ -2,6 +2,7 @@
 
 import { PeerClosedError } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
+import { releaseAtClose } from '../../support/release-at-close.ts';
 import { type DeployedRun, isReady } from './deployed-run.ts';
 import { type Held, kill, othersThan, take, waitMsOf } from './stories-of-takeover.ts';
 
@@ -17,6 +18,7 @@ export class Holders {
   readonly #run: DeployedRun;
   readonly #locks = new Map<SimNode, readonly Held[]>();
   readonly #waiters: Waiter[] = [];
+  readonly #closed = new Set<SimNode>();
   #hadLongPause = false;
 
   private constructor(run: DeployedRun) {
@@ -32,7 +34,7 @@ export class Holders {
     const holders = new Holders(run);
     const nodes = Array.from({ length: count }, () => run.deployment.add({ boot: run.ms(0, 1) }));
     await run.until(() => nodes.every(isReady), 3);
-    for (const node of nodes) holders.#locks.set(node, await hold(node));
+    for (const node of nodes) holders.#locks.set(node, (await hold(node)).map(releaseAtClose));
     for (const holder of nodes) {
       for (const node of othersThan(run, holder).slice(0, 2)) holders.want(node, holder);
     }
@@ -58,6 +60,7 @@ export class Holders {
   /** @returns once the process has ended, or runs again */
   async suffer(node: SimNode, mishap: Mishap): Promise<void> {
     const run = this.#run;
+    if (mishap === 'close') this.#closed.add(node);
     if (mishap === 'close') await run.within(2.5, node.stop());
     if (mishap === 'close' || mishap === 'crash') return kill(run, node);
     this.#hadLongPause ||= mishap === 'long pause';
@@ -67,9 +70,9 @@ export class Holders {
   }
 
   /**
-   * Within so many seconds, each survivor gets a free lock. The locks of the ended processes move
-   * after their wait (rule 13.25). A survivor's own locks outlast their old deadlines, and then go
-   * to their waiters.
+   * Within so many seconds, each survivor gets a free lock and the locks of the closed peers. Those
+   * of the killed ones move after their wait (rule 13.25). A survivor's own locks outlast their old
+   * deadlines, and then go to their waiters.
    */
   async judge(terms: { mayLose?: boolean; seconds?: number } = {}): Promise<void> {
     const run = this.#run;
@@ -77,7 +80,8 @@ export class Holders {
     const survivors = run.deployment.instances.filter(({ isUp }) => isUp);
     const waiters = this.#waiters.filter(({ node }) => node.isUp);
     const heirs = waiters.filter(({ holder }) => !holder.isUp).map(({ served }) => served);
-    await run.within(seconds, Promise.all(survivors.map((node) => take(node))));
+    const freed = waiters.filter(({ holder }) => this.#closed.has(holder)).map((it) => it.served);
+    await run.within(seconds, Promise.all([...freed, ...survivors.map((node) => take(node))]));
     await run.pass(0.001); // `endedAt` is set at the end of a turn
     const leftMs = run.platformEffects.endedAt + waitMsOf(run) - run.sim.now;
     const moved = run.within(Math.max(0, leftMs / 1_000) + 1, Promise.all(heirs));

@@ -2,6 +2,7 @@
 
 import type { Lock } from '../../../src/peer/index.ts';
 import type { Sim, SimNode, SimPeerOptions, SimProcess } from '../../../src/sim/index.ts';
+import { releaseAtClose } from '../../support/release-at-close.ts';
 import type { Incident, Setup } from './setups.ts';
 import type { Simulator } from './simulator.ts';
 
@@ -195,7 +196,8 @@ class Deploy {
     let lasting: Lock | undefined;
     while (!signal.aborted) {
       try {
-        if (!lasting?.held) lasting = await peer.acquire(`lasting-${peer.id}`, { signal });
+        if (!lasting?.held)
+          lasting = releaseAtClose(await peer.acquire(`lasting-${peer.id}`, { signal }));
         const probe = await peer.acquire(`probe-${peer.id}`, { signal });
         const { now } = this.#sim;
         if (this.#isMeasuring) outcome.gapMs = Math.max(outcome.gapMs, now - this.#grantedAt);

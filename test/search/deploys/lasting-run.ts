@@ -2,6 +2,7 @@
 
 import type { Lock } from '../../../src/peer/index.ts';
 import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';
+import { releaseAtClose } from '../../support/release-at-close.ts';
 import { type LastingFault, placements } from './lasting-faults.ts';
 import type { Simulator } from './simulator.ts';
 
@@ -168,7 +169,8 @@ class LastingRun {
     let own: Lock | undefined;
     while (!signal.aborted) {
       try {
-        if (this.#fault.holdsLocks && !own?.held) own = await peer.acquire(`own-${id}`, { signal });
+        if (this.#fault.holdsLocks && !own?.held)
+          own = releaseAtClose(await peer.acquire(`own-${id}`, { signal }));
         await peer.withLock(`short-${id}`, () => {}, { signal });
         this.#grantedAt.set(id, this.#sim.now);
       } catch {

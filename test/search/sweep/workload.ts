@@ -2,6 +2,7 @@
 
 import { type Lock, type Peer, PeerClosedError } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
+import { releaseAtClose } from '../../support/release-at-close.ts';
 import { JudgedRun } from '../campaign/judged-run.ts';
 
 export class Workload extends JudgedRun {
@@ -33,7 +34,7 @@ export class Workload extends JudgedRun {
       const cached = await peer.acquire(`cached-${id}`, { linger: 1_000 });
       const downgraded = await peer.acquire(`downgraded-${id}`, { maxHold: 600_000 });
       await downgraded.downgrade();
-      this.#held.set(peer, [own, shared, cached, downgraded]);
+      this.#held.set(peer, [own, shared, cached, downgraded].map(releaseAtClose));
       await this.#runOnce(peer);
       this.#witnesses.add(peer);
     }
@@ -47,7 +48,8 @@ export class Workload extends JudgedRun {
 
   /** Takes a lock, and keeps it until the end of the run. */
   async hold({ peer }: SimNode, name: string): Promise<void> {
-    this.#held.set(peer, [...(this.#held.get(peer) ?? []), await peer.acquire(name)]);
+    const lock = releaseAtClose(await peer.acquire(name));
+    this.#held.set(peer, [...(this.#held.get(peer) ?? []), lock]);
   }
 
   release({ peer }: SimNode): void {
