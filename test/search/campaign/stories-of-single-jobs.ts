@@ -20,6 +20,8 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
       const closes = run.sim.random.chance(0.5);
       const fillsDisk = !closes && run.sim.random.chance(0.5);
       const expected = closes ? 8 : fillsDisk ? 1 : 3;
+      // After a crash, the retry waits 10 s for the job's lock (rule 13.25).
+      const lifeMs = closes ? 3_000 : 13_000;
       let starts = 0;
       const files = runFilesOf(run.sim);
       if (files && fillsDisk) {
@@ -34,14 +36,14 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
           once,
           ({ signal }) => {
             starts += 1;
-            return sleep(10_000, { signal });
+            return sleep(lifeMs + 7_000, { signal });
           },
           options,
         );
-        void sleep(3_000).then(job.stop, () => {});
+        void sleep(lifeMs).then(job.stop, () => {});
       });
       for (let restarts = 0; restarts <= expected; restarts++) {
-        await run.pass(3);
+        await run.sim.sleep(lifeMs);
         if (closes) await node.stop({ drain: 0 });
         else node.crash();
         await node.restart();
