@@ -84,6 +84,17 @@ function kindsOf(run: DeployedRun): Readonly<Record<string, Kind>> {
         while (!(await fire(`${occurrence++}`).catch(isClosed))) await run.pass(0.25);
       },
     },
+    coordinator: {
+      async hold(peer, work) {
+        const coordinator = peer.runCoordinator({ overlap: false });
+        while (!peer.status().state.startsWith('clos')) {
+          const key = `nightly:${new Date(Date.now() + (occurrence++ % 100)).toISOString()}`;
+          const runs = await coordinator.shouldRun(key, 60_000).catch(() => false);
+          if (runs) return await work().finally(() => coordinator.onComplete(key));
+          await run.pass(0.25);
+        }
+      },
+    },
   };
 }
 
@@ -173,6 +184,8 @@ async function play(run: DeployedRun, hasFaults: boolean): Promise<void> {
   vanishedAt = sim.now;
   if (other === undefined) deployment.add({ boot: 100 });
   else if (!hasFaults || sim.random.chance(0.5)) {
+    // Ask before or after the voters have read the list.
+    await run.pass(sim.random.pick([0, 0.01]));
     // A reader would have to wait for the rivals that are ahead of it.
     const names = asksEarly ? [] : ['shared', 'downgraded'];
     const reads = names.map((name) => other.peer.locks.request(name, { mode: 'shared' }, () => {}));

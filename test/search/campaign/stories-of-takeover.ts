@@ -36,7 +36,11 @@ export function waitMsOf({ platformEffects }: DeployedRun): number {
 }
 
 /** The holder of `y` has just vanished. A free lock takes a second, and `y` the wait on top. */
-export async function takeOver(run: DeployedRun, node: SimNode, y: Promise<unknown>): Promise<void> {
+export async function takeOver(
+  run: DeployedRun,
+  node: SimNode,
+  y: Promise<unknown>,
+): Promise<void> {
   await Promise.all([run.within(1, take(node, 'z')), run.within(waitMsOf(run) / 1_000 + 1, y)]);
 }
 

@@ -175,7 +175,7 @@ describe('stop() and restart()', () => {
     await runSim({}, async (sim) => {
       const lines: string[] = [];
       const service = async ({ id, peer, signal }: SimProcess): Promise<void> => {
-        const lock = await peer.acquire(`of ${id}`);
+        await using lock = await peer.acquire(`of ${id}`);
         lines.push(`${id} begins`);
         await new Promise((resolve) => signal.addEventListener('abort', resolve));
         lines.push(`${id} ends, held: ${lock.held}`);
@@ -318,8 +318,9 @@ test.each([
     });
     await a.run(async ({ peer, request, signal }) => {
       const channel = connect(sim, 'b', 'early');
-      await peer.acquire('x');
+      const lock = await peer.acquire('x');
       signal.addEventListener('abort', () => {
+        void lock.release();
         channel.send('bye');
         connect(sim, 'b', 'late');
         void request(() => seen.add('request'));
