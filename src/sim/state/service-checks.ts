@@ -81,8 +81,8 @@ export class ServiceChecks implements WorldListener {
     const hasMesh = 'discover' in options || 'voters' in options;
     if (this.#world.hosts.size > 1 && !hasMesh && !isExplicitlyAlone(options)) {
       const text =
-        'createPeer() has neither "discover" nor "voters". In production, each instance would be ' +
-        'standalone, and would not share its locks. Set "discover"';
+        'createPeer() has neither "discover" nor "voters". In production, it would be rejected, ' +
+        'because each instance would be standalone. Set "discover"';
       this.#notice('standalone', text);
     }
     if (this.#meshNames.add(options.mesh ?? resolveOptions({}).mesh.name).size === 1) return;
