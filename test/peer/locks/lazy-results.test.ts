@@ -1,4 +1,4 @@
-/** A callback that returns a lazy result, such as a generator, has not done its work (rule 6.12). */
+/** A callback that returns a lazy result has not done its work (rule 6.12). */
 
 import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';

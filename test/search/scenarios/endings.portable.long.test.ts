@@ -2,6 +2,7 @@
 
 import { describe, expect } from 'vitest';
 import { goalsOf } from '../../support/goals/goals.ts';
+import { releaseAtClose } from '../../support/release-at-close.ts';
 import { effectsOf } from '../../support/rule-checks/run-checks.ts';
 import { simTest } from '../../support/rule-checks/sim-test.ts';
 import { ask, failed, granted, lossOf } from './asked.ts';
@@ -122,11 +123,11 @@ describe('scenario 15: RELEASE during connection loss', () => {
 // A deploy sends SIGTERM to a holder. If that acts as a crash, the next holder waits a whole lease.
 // If the shutdown waits for unresponsive servers, it hangs until the process is killed.
 //
-// In lockmesh, `close` releases all held locks in one message (section 7), and waits at most one
-// second for its connections to close.
+// In lockmesh, `close` aborts the holders, sends their releases in one message (section 7), and
+// waits at most one second for its connections to close.
 describe('scenario 15: SIGTERM', () => {
   simTest('a holder that closes hands off its lock immediately', { network: 1 }, async (sim) => {
-    const first = await sim.node('a').peer.acquire('x');
+    const first = releaseAtClose(await sim.node('a').peer.acquire('x'));
     const loss = lossOf(sim, first);
     const second = ask(sim, 'b', 'x');
     await sim.sleep(50);
@@ -161,7 +162,7 @@ describe('scenario 15: SIGTERM', () => {
   });
 
   simTest('an isolated peer stops without hanging', { network: 1 }, async (sim) => {
-    const first = await sim.node('a').peer.acquire('x');
+    const first = releaseAtClose(await sim.node('a').peer.acquire('x'));
     const loss = lossOf(sim, first);
     const waiting = ask(sim, 'b', 'x');
     await sim.sleep(50);

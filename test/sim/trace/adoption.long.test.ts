@@ -5,11 +5,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { checkTrace } from '../../../src/sim/trace/check-trace.ts';
 import { readTrace } from '../../../src/sim/trace/read-trace.ts';
 import { timelineOf } from '../../../src/sim/trace/timeline.ts';
 import type { Trace } from '../../../src/sim/trace/trace-event.ts';
 import { Machine, settled } from '../../support/machine/machine.ts';
+import { checkTrace } from '../../support/rule-checks/with-rules.ts';
 import { until } from '../../support/until.ts';
 
 describe.runIf(process.platform === 'linux').each([
