@@ -102,7 +102,7 @@ test('a trace with carried-over locks and a takeover is read, replayed and rende
     await member.run((process) => process.peer.acquire('taken'));
     await sim.sleep(10);
     deployment.kill(member.id);
-    await peer.acquire('taken', { timeout: 1_000 });
+    await peer.acquire('taken', { timeout: sim.mesh.lease + 1_000 });
     await lock.release();
   });
   const trace = readTrace(text);
