@@ -48,9 +48,12 @@ export const kinds: Readonly<Record<string, Kind>> = {
     const lock = await call.ask(wanted, peer.acquire(wanted));
     const holder = await call.work(lock, wanted);
     holder.record('downgrade');
-    await lock.downgrade();
-    await sleep(2);
-    await holder.release();
+    try {
+      await lock.downgrade();
+      await sleep(2);
+    } finally {
+      await holder.release();
+    }
   },
   holding: async (call, { peer }) => {
     const [first, second] = call.two();
