@@ -164,8 +164,9 @@ export class Service {
     const lock = await peer.acquire(name, { signal });
     if (name === 'x') this.tokens.set(id, lock.token);
     await this.#work({ lock, process }, name, ms);
-    // The peer drains meanwhile, if it has time for that.
-    if (signal.aborted && lock.held) await sleep(6_000 * random() ** 2);
+    // The peer drains meanwhile, if it has time for that. It then aborts the lock's signal.
+    if (signal.aborted && lock.held)
+      await sleep(6_000 * random() ** 2, { signal: lock.signal }).catch(() => {});
     await lock.release();
   }
 
