@@ -14,6 +14,7 @@ export class Workload extends JudgedRun {
   /** The peers that a long pause may have cost their locks. */
   readonly #excused = new Set<Peer>();
   #runs = 0;
+  #probes = 0;
 
   /** Whether a running peer still waits for a call. */
   get isWaiting(): boolean {
@@ -40,6 +41,8 @@ export class Workload extends JudgedRun {
     }
     // A cached lock is not carried, so `probe` must get it.
     await holders.at(-1)?.peer.locks.request('free', { linger: 60_000 }, () => {});
+    // A released lock counts as in use for 100 ms more (rule 13.25).
+    await this.sim.sleep(150);
     this.sim.deployment.run(({ id, peer }) => {
       const names = holders.filter((it) => it.id !== id).map((it) => `own-${it.id}`);
       for (const name of [...names, 'shared']) this.#track(peer, take(peer, name));
@@ -70,7 +73,9 @@ export class Workload extends JudgedRun {
 
   /** Resolves once each running peer has had a free lock, and the result of `runOnce`. */
   async probe(): Promise<void> {
-    await Promise.all(this.peers.map((peer) => take(peer, 'free').then(() => this.#runOnce(peer))));
+    // A peer may have been killed while it was using the previous probe's lock.
+    const name = this.#probes++ === 0 ? 'free' : `free ${this.#probes}`;
+    await Promise.all(this.peers.map((peer) => take(peer, name).then(() => this.#runOnce(peer))));
   }
 
   /** A paused voter renews nobody's locks. A paused bystander loses only its own (rule 13.21). */
