@@ -7,12 +7,14 @@ import { expect, test, vi } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
 import { RealWorker } from '../discovery/real-workers.ts';
 
-const line = "createPeer({ discover: '~/.my-app-locks' }) in each worker";
+const call = "createPeer({ discover: '~/.my-app-locks' })";
+const line = `${call} in each worker`;
 const host = '127.0.0.1';
 
 test('a worker without voters is rejected, as it would not exclude other workers', async () => {
   const error = await new RealWorker('cluster', {}).next('error');
-  expect(error).toContain(`all workers could hold the same lock at the same time. Use ${line}`);
+  expect(error).toMatch(/node:cluster or PM2 worker.*could hold the same lock at the same time/);
+  expect(error).toContain(`use ${call} in each process`);
 });
 
 test('a worker with LOCKMESH_VOTERS=alone runs standalone, without a warning', async () => {
