@@ -38,7 +38,20 @@ const programTests = [
 ];
 
 /** The edits that the changelog's upgrade steps require in those tests. */
-const upgradeSteps: readonly { file: string; before: string; after: string }[] = [];
+const upgradeSteps: readonly { file: string; before: string; after: string }[] = [
+  {
+    file: 'docs/operating.md',
+    before: 'peer.page())',
+    after: 'peer.page({ trustLoopback: true }))',
+  },
+  {
+    file: 'examples/permits.ts',
+    before: 'await Promise.all(peers.map((peer) => peer.close()));\nrmSync',
+    after: `await Promise.all([second.release(), third.release()]);
+      await Promise.all(peers.map((peer) => peer.close()));
+      rmSync`,
+  },
+];
 
 const reviewed = ['test/peer/elections', 'test/peer/jobs', 'test/peer/locks'];
 
