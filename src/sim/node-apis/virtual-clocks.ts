@@ -20,19 +20,62 @@ export function patchClocks(): Patch[] {
     patch(Date.prototype, 'constructor', date),
     patch(performance, 'now', now),
     patch(AbortSignal, 'timeout', timeout),
-    ...patchTimeOrigin(),
+    ...patchGetter(performance, 'timeOrigin', (get) => simulated(get, (clock) => clock.timeOrigin)),
+    ...patchTemporalNow(),
+    ...patchDateTimeFormat(),
   ];
 }
 
-/** Guards `performance.timeOrigin`, unless `performance` is a fake without that getter. */
-function patchTimeOrigin(): readonly Patch[] {
-  const property = 'timeOrigin';
-  if (!Reflect.has(performance, property)) return [];
-  const [owner, before] = ownPropertyOf(performance, property);
+/** Guards a getter, unless `object` is a fake without it. */
+function patchGetter(
+  object: object,
+  property: string,
+  guardOf: (get: Callable) => Callable,
+): Patch[] {
+  if (!Reflect.has(object, property)) return [];
+  const [owner, before] = ownPropertyOf(object, property);
   if (before.get === undefined) return [];
-  const guard = simulated(before.get, (clock) => clock.timeOrigin);
+  const guard = guardOf(before.get);
   Object.defineProperty(owner, property, { get: guard });
   return [{ owner, property, before, guard, accessor: { get: guard } }];
+}
+
+/** How each method of `Temporal.Now` derives its result from the time in a zone. */
+const temporalReadings: Record<string, (now: Temporal.ZonedDateTime) => object> = {
+  instant: (now) => now.toInstant(),
+  plainDateISO: (now) => now.toPlainDate(),
+  plainDateTimeISO: (now) => now.toPlainDateTime(),
+  plainTimeISO: (now) => now.toPlainTime(),
+  zonedDateTimeISO: (now) => now,
+};
+
+function patchTemporalNow(): Patch[] {
+  // Some builds of Node have no Temporal.
+  if (typeof Temporal === 'undefined') return [];
+  const { Instant, Now } = Temporal;
+  return Object.entries(temporalReadings).map(([method, read]) => {
+    const guard = simulated(Reflect.get(Now, method), (clock, given = Now.timeZoneId()) => {
+      const zone = method === 'instant' ? 'UTC' : (given as Temporal.TimeZoneLike);
+      return read(Instant.fromEpochMilliseconds(Math.floor(clock.wall())).toZonedDateTimeISO(zone));
+    });
+    return patch(Now, method, guard);
+  });
+}
+
+/** Without an argument, a formatter reads the clock. Its `format` getter returns a function. */
+function patchDateTimeFormat(): Patch[] {
+  const { prototype } = Intl.DateTimeFormat;
+  const withNow = (format: Callable): Callable =>
+    guardWith(format, {
+      apply: (target, self, [date = currentRun()?.clock?.wall()]) =>
+        Reflect.apply(target, self, [date]),
+    });
+  const guardGetter = (get: Callable): Callable =>
+    guardWith(get, { apply: (target, self) => withNow(target.call(self) as Callable) });
+  return [
+    patch(prototype, 'formatToParts', withNow(prototype.formatToParts)),
+    ...patchGetter(prototype, 'format', guardGetter),
+  ];
 }
 
 /**

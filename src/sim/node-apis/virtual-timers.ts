@@ -147,6 +147,7 @@ export const timerStandIns: Readonly<Record<string, StandIn>> = {
     wait(clock, delayOf(ms), options),
   'timersPromises.scheduler.yield': ({ clock }) => wait(clock, immediateMs),
 
+  'os.uptime': ({ clock }) => clock.monotonic() / 1_000,
   'process.uptime': ({ clock }) =>
     (clock.monotonic() - (clock.application?.startedAt ?? 0)) / 1_000,
   'process.hrtime.bigint': ({ clock }) => BigInt(Math.round(clock.monotonic() * 1e6)),
@@ -157,6 +158,12 @@ export const timerStandIns: Readonly<Record<string, StandIn>> = {
   },
 };
 
+/** Imitates the error with which Node's own functions report an abort. */
+export function abortError(cause: unknown, message = 'The operation was aborted'): Error {
+  const error = new Error(message, cause === undefined ? {} : { cause });
+  return Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' });
+}
+
 function delayOf(ms: unknown): number {
   const delay = Number(ms);
   return delay >= 1 && delay <= delayMsMax ? Math.trunc(delay) : 1;
@@ -166,9 +173,9 @@ function wait(clock: Clock, ms: number, { ref, signal }: WaitOptions = {}): Prom
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {
       timer.close();
-      const error = new Error('The operation was aborted', { cause: signal?.reason });
+      const error = abortError(signal?.reason);
       // Reject in a task of the process, so that a paused or crashed process does not continue.
-      clock.sleep(0, () => reject(Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' })));
+      clock.sleep(0, () => reject(error));
     };
     signal?.addEventListener('abort', onAbort, { once: true });
     const timer = new VirtualTimer(clock, ms, () => {

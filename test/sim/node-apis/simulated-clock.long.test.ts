@@ -1,12 +1,15 @@
 /** A service that reads the clock, logs and sets timeouts runs unchanged in a simulation. */
 
+import { execFileSync } from 'node:child_process';
+import { randomUUIDv7 } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, uptime } from 'node:os';
 import pino from 'pino';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Sim, SimNode } from '../../../src/sim/index.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
+import { root } from '../../support/sources.ts';
 
 const zero = Date.UTC(2026, 0, 1);
 const hour = 3_600_000;
@@ -52,6 +55,39 @@ describe('the simulated clock', () => {
     });
     const all = 'start lost close stop timeout answer sleep callback job signal';
     expect(places).toEqual(Object.fromEntries(all.split(' ').map((place) => [place, true])));
+  });
+
+  test('is read by Temporal, Intl, version 7 UUIDs and the uptime of the host', async () => {
+    const zone = 'Asia/Tokyo';
+    const formatter = new Intl.DateTimeFormat('en-CA', { timeZone: zone });
+    const startTime = new Date('2030-05-31T14:00:30Z');
+    await runSim({ seeds: 1, nodes: 1, startTime }, async (sim) => {
+      sim.node('a').clock.jump(hour);
+      await sim.node('a').run(() => {
+        const { Now } = Temporal;
+        expect(Now.instant().epochMilliseconds).toBe(Date.now());
+        expect(Now.zonedDateTimeISO().epochMilliseconds).toBe(Date.now());
+        expect(Now.zonedDateTimeISO().timeZoneId).toBe(Now.timeZoneId());
+        expect(String(Now.plainDateISO('UTC'))).toBe('2030-05-31');
+        expect(String(Now.plainDateTimeISO(zone))).toMatch(/^2030-06-01T00:00:/);
+        expect(String(Now.plainTimeISO(zone))).toMatch(/^00:00:/);
+        expect(() => Now.plainDateISO('Nowhere')).toThrow(RangeError);
+        expect([formatter.format(), formatter.format(0)]).toEqual(['2030-06-01', '1970-01-01']);
+        expect(formatter.formatToParts()[0].value).toBe('2030');
+        const [, high, low] = /^(.{8})-(.{4})-7...-[89ab]...-.{12}$/.exec(randomUUIDv7());
+        expect(Number.parseInt(high + low, 16)).toBe(Date.now());
+        expect(uptime()).toBe(performance.now() / 1_000);
+      });
+    });
+    expect(formatter.format()).not.toBe('2030-06-01');
+  });
+
+  test('works in a build of Node without Temporal', () => {
+    const program = `import { runSim } from 'lockmesh/sim';
+      await runSim({ seeds: 1 }, () => console.log(typeof Temporal, new Date().getUTCFullYear()));`;
+    const args = ['--no-harmony-temporal', '--input-type=module', '--eval', program];
+    const options = { cwd: root, encoding: 'utf8', env: { NO_COLOR: '1' } };
+    expect(execFileSync(process.execPath, args, options)).toBe('undefined 2026\n');
   });
 
   test('has a timeOrigin that follows a jump only after a restart', async () => {
