@@ -12,22 +12,33 @@ declare const WebAssembly: Record<'Instance' | 'Module', new (...args: unknown[]
 const taskMs = 0.01;
 
 /** Watchers and iterators have no single result, and generated keys would be really random. */
-const fileCall = /^fs\.(?!.*(watch|promises\.glob|openAsBlob|opendir))/;
+const fileCall = /^(fs|sqlite)\.(?!.*(watch|promises\.glob|openAsBlob|opendir))/;
 const computation = /^(zlib\.|crypto\.(subtle\.(?!generate)|argon2|checkPrime|hkdf|pbkdf2|scrypt))/;
 
-const handleMethods =
-  'appendFile chmod chown close datasync read readFile readv stat sync truncate utimes write ' +
-  'writeFile writev';
+/** The functions of `node:crypto` that use the pool only if they get a callback. */
+export const maybeInPool: readonly string[] = [
+  'decapsulate',
+  'diffieHellman',
+  'encapsulate',
+  'sign',
+  'verify',
+];
+
+/** The methods of a file handle and a disposable directory. */
+const poolMethods =
+  'appendFile chmod chown close datasync read readFile readv remove stat sync truncate utimes ' +
+  'write writeFile writev';
 
 /** Returns the simulated version of the function with this guard label, if it uses the pool. */
 export function poolStandIn(label: string): StandIn | undefined {
   if (label === 'WebAssembly.compile') return compile;
   if (label === 'WebAssembly.instantiate') return instantiate;
+  if (label === 'WebAssembly.compileStreaming') return fromResponse(compile);
+  if (label === 'WebAssembly.instantiateStreaming') return fromResponse(instantiate);
   const standIn = inPool(label);
-  if (label === 'fs.promises.open')
+  if (/^fs\.promises\.(open|mkstemp|mkdtempDisposable)$/.test(label))
     return async (call, ...args) => withPoolMethods(Object(await standIn(call, ...args)));
-  // Without a callback, these two are synchronous.
-  if (label === 'crypto.sign' || label === 'crypto.verify')
+  if (maybeInPool.some((name) => label === `crypto.${name}`))
     return (call, ...args) =>
       isCallable(args.at(-1)) ? standIn(call, ...args) : call.real(...args);
   return fileCall.test(label) || computation.test(label) ? standIn : undefined;
@@ -44,6 +55,11 @@ async function instantiate(_: StandInCall, ...args: unknown[]): Promise<unknown>
   if (isModule) return new WebAssembly.Instance(source, imports);
   const module = new WebAssembly.Module(source, options);
   return { module, instance: new WebAssembly.Instance(module, imports) };
+}
+
+function fromResponse(withBytes: typeof compile): StandIn {
+  return async (call, source: Promise<Response>, ...args: unknown[]) =>
+    withBytes(call, await (await source).bytes(), ...args);
 }
 
 function inPool(label: string): StandIn {
@@ -77,16 +93,19 @@ function runTask<T>(clock: Clock, label: string, start: () => T | Promise<T>): P
   });
 }
 
-function withPoolMethods(handle: Record<string, (...args: unknown[]) => unknown>): object {
-  for (const name of handleMethods.split(' ')) {
-    const real = handle[name]?.bind(handle);
-    handle[name] = (...args) => {
+function withPoolMethods(result: Record<string, unknown>): object {
+  // `mkstemp` returns a handle together with its path.
+  const owner = Object(result.handle ?? result);
+  for (const name of poolMethods.split(' ').filter((name) => name in owner)) {
+    const real = owner[name].bind(owner);
+    owner[name] = (...args: unknown[]) => {
       const clock = currentRun()?.clock;
-      const start = () => real?.(...args);
+      const start = (): unknown => real(...args);
       return clock ? runTask(clock, `fs.FileHandle#${name}`, start) : start();
     };
   }
-  return handle;
+  if ('remove' in owner) owner[Symbol.asyncDispose] = owner.remove;
+  return result;
 }
 
 const nodeResourceTypes: object = Reflect.get(asyncHooks, 'asyncWrapProviders') ?? {};

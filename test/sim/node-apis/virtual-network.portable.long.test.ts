@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import http from 'node:http';
+import http2 from 'node:http2';
 import https from 'node:https';
 import net from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -157,4 +158,18 @@ test('fetch gives up on a server that never responds', () =>
   simulate(async () => {
     net.createServer().listen(80);
     expect(await get('http://localhost')).toBe('UND_ERR_HEADERS_TIMEOUT');
+  }));
+
+test('HTTP/2 without TLS uses the simulated network', () =>
+  simulate(async (sim) => {
+    const body = 'x'.repeat(200_000);
+    await sim.node('a').run(() => {
+      http2.createServer((request, response) => request.pipe(response)).listen(80);
+    });
+    await sim.node('b').run(async () => {
+      const session = http2.connect('http://a');
+      expect(await text(session.request({ ':method': 'POST' }).end(body))).toBe(body);
+      await new Promise((resolve) => session.close(resolve));
+    });
+    await sim.sleep(100);
   }));
