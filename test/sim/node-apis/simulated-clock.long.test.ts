@@ -83,7 +83,7 @@ describe('the simulated clock', () => {
   });
 
   test('works in a build of Node without Temporal', () => {
-    const program = `import { runSim } from 'lockmesh/sim';
+    const program = `import { runSim } from './test/support/rule-checks/with-rules.ts';
       await runSim({ seeds: 1 }, () => console.log(typeof Temporal, new Date().getUTCFullYear()));`;
     const args = ['--no-harmony-temporal', '--input-type=module', '--eval', program];
     const options = { cwd: root, encoding: 'utf8', env: { NO_COLOR: '1' } };
