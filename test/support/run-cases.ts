@@ -62,6 +62,9 @@ export function asRoot(run: Case): Case {
   return Object.assign(() => run(), { needsRoot: true as const });
 }
 
+/** A case throws this if the machine cannot provide what it needs. The run reports a skip. */
+export class Unavailable extends Error {}
+
 /** Runs the selected cases, and ends the process. */
 export async function runCases(cases: Cases, selection: Selection): Promise<never> {
   cacheChildProcesses();
@@ -70,18 +73,25 @@ export async function runCases(cases: Cases, selection: Selection): Promise<neve
   });
   const selected = select(all, selection);
   const skipped = selected.filter(({ run }) => run.needsRoot && process.getuid?.() !== 0);
+  let unavailable = 0;
   for (const { name, run } of selected.filter((each) => !skipped.includes(each))) {
     const startedAt = performance.now();
     try {
       await run();
       console.log(`ok    ${name} (${Math.round((performance.now() - startedAt) / 1_000)} s)`);
     } catch (error) {
-      console.log(`FAIL  ${name}:`, error);
-      process.exitCode = 1;
+      if (error instanceof Unavailable) {
+        console.log(`skip  ${name}: ${error.message}`);
+        unavailable += 1;
+      } else {
+        console.log(`FAIL  ${name}:`, error);
+        process.exitCode = 1;
+      }
     }
   }
   for (const { name } of skipped) console.log(`skip  ${name}`);
   if (skipped.length === selected.length) refuse('No case ran. Run these as root on Linux');
+  if (skipped.length + unavailable === selected.length) refuse('No case ran');
   process.exit(); // a failed case leaves timers
 }
 
