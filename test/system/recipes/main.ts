@@ -15,6 +15,7 @@ import { withLibraries } from './libraries/libraries.ts';
 import { withNameServer } from './name-server.ts';
 import { inNest } from './nest.ts';
 import { completeRuns } from './nest-job.ts';
+import { withNestLocks } from './nest-locks.ts';
 import { inNext } from './next.ts';
 import { behindNginx } from './nginx.ts';
 import { pageCases } from './page.ts';
@@ -45,6 +46,7 @@ const cases = {
   'the recipe for NestJS does the same, runs a job once, and finishes its test': () =>
     inNest('module'),
   'NestJS as CommonJS does the same': () => inNest('commonjs'),
+  'the store for @nestjs/locks has one holder through a pause, a kill and a deploy': withNestLocks,
   'the simulator runs the example server, Express and Fastify': simulateServers,
   'the simulator runs NestJS': simulateNest,
   'a job of several steps completes through reloads, a kill, a pause and full shutdowns':
