@@ -501,3 +501,12 @@ test.each([
   const { peer } = await onePeer();
   await expect(peer.acquire(name)).rejects.toThrow(`must be a string, received ${received}`);
 });
+
+// Some builds of Node have no Temporal.
+test.runIf('Temporal' in globalThis)('a Temporal value is named by its type', async () => {
+  const { peer } = await onePeer();
+  const timeout = Temporal.Duration.from({ seconds: 5 });
+  await expect(peer.acquire('x', { timeout })).rejects.toThrow('received a Temporal.Duration');
+  const job = () => peer.schedule('x', Temporal.PlainTime.from('03:00'), () => {});
+  expect(job).toThrow('a Temporal.PlainTime');
+});
