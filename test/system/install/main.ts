@@ -117,7 +117,9 @@ function useTools(): void {
   runCommand('first-lock', 'demo --once', /Safe\. Finished in/);
   createProject('tools', tools);
   run('tools', 'npm', 'install', tarball);
-  run('tools', 'npx', 'jest', 'jest.test.cjs');
+  // Jest reports an open handle without failing.
+  const report = run('tools', 'npx', 'jest', '--detectOpenHandles', 'jest.test.cjs');
+  if (report.includes('open handle')) fail(`Jest found an open handle:\n${report}`);
   run('tools', 'npx', 'vitest', 'run', 'simulation.test.mts');
   for (const [typescript, file, options] of compilations) compile(typescript, file, options);
   runBundled('bundled.mjs');

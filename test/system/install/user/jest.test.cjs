@@ -3,9 +3,13 @@ const { once } = require('node:events');
 const { createServer } = require('node:http');
 const fc = require('fast-check');
 const { createPeer } = require('lockmesh');
+const { optionsFromEnv } = require('lockmesh/env');
+const { healthHandler } = require('lockmesh/health');
+const { registerMetrics } = require('lockmesh/metrics');
 const { createObserver } = require('lockmesh/observer');
 const { runSim } = require('lockmesh/sim');
 const { lockCommands } = require('lockmesh/sim/fast-check');
+const { Registry } = require('prom-client');
 
 test('one at a time', async () => {
   const peer = await createPeer();
@@ -31,6 +35,19 @@ test('the page loads its code', async () => {
   await once(server, 'listening');
   const page = await fetch(`http://127.0.0.1:${server.address().port}`);
   expect(await page.text()).toContain('Includes Preact');
+  server.close();
+  await peer.close();
+});
+
+test('a service in single-host mode runs a job, with metrics and health checks', async () => {
+  const peer = await createPeer(optionsFromEnv({}, { LOCKMESH_DISCOVER: `${__dirname}/locks` }));
+  const registry = new Registry();
+  registerMetrics(peer, registry);
+  const server = createServer(healthHandler(peer)).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  await peer.schedule('nightly', '0 3 * * *', () => {}).run();
+  expect((await fetch(`http://127.0.0.1:${server.address().port}/livez`)).status).toBe(200);
+  expect(await registry.metrics()).toContain('lockmesh_grants_total');
   server.close();
   await peer.close();
 });
