@@ -90,7 +90,8 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
   const plainWants = new Map<string, readonly Want[]>();
   const nested = rules.isFenced ? nestedReadersIn(history) : null;
   const moves: Move[] = [];
-  for (const [index, operation] of history.entries()) {
+  for (const [index, recorded] of history.entries()) {
+    const operation = rules.name.startsWith('semaphore') ? withoutSlot(recorded) : recorded;
     const kind = kindOf(operation, rules);
     if (kind === null) continue;
     const unsupported = unsupportedReasonOf(operation, rules);
@@ -115,6 +116,17 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
     moves.push({ index, kind, hold, wants, call, until: returnOf(operation), token });
   }
   return moves;
+}
+
+/**
+ * Renames a permit that `recordPeer` recorded as `NAME#SLOT`, so that all slots count toward one
+ * limit. Its hold id ends with a counter. In other histories, `tenant#1` can be a whole semaphore.
+ */
+function withoutSlot(operation: HistoryOperation): HistoryOperation {
+  const { hold = '', names } = operation;
+  const [name] = names;
+  if (names.length > 1 || typeof name !== 'string' || !/\.\d+$/.test(hold)) return operation;
+  return { ...operation, names: [name.replace(/#\d+$/, '')] };
 }
 
 /**

@@ -5,18 +5,12 @@
 
 import { expect, test } from 'vitest';
 import { checkHistory } from '../../../src/sim/history/check-history.ts';
-import type { HistoryOperation } from '../../../src/sim/history/operation.ts';
 import { recordPeer } from '../../../src/sim/history/record-peer.ts';
 import { HistoryRecorder } from '../../../src/sim/history/recorder.ts';
 import { type Sim, swarm } from '../../../src/sim/index.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 
 const permits = 2;
-
-/** Each slot is recorded as a separate lock. Renames them all to one semaphore name. */
-function asSemaphore(history: readonly HistoryOperation[]): readonly HistoryOperation[] {
-  return history.map((operation) => ({ ...operation, names: [{ name: 'pool' }] }));
-}
 
 /** Each instance repeatedly acquires a permit, holds it briefly, and releases or loses it. */
 async function takeTurns(sim: Sim, recorder: HistoryRecorder): Promise<void> {
@@ -59,12 +53,12 @@ test('a semaphore never has more holders than permits under random faults', asyn
     const history = recorder.operations;
     expect(checkHistory(history, { model: 'fenced' })).toMatchObject({ verdict: 'ok' });
     const model = `semaphore:${permits}` as const;
-    expect(checkHistory(asSemaphore(history), { model })).toMatchObject({ verdict: 'ok' });
+    expect(checkHistory(history, { model })).toMatchObject({ verdict: 'ok' });
     const granted = history.filter(({ op, result }) => op === 'acquire' && result === 'ok');
     grants += granted.length;
     losses += history.filter(({ op }) => op === 'lost').length;
     // Confirm that both permits were held concurrently: the history is illegal with only one.
-    const { verdict } = checkHistory(asSemaphore(history), { model: 'semaphore:1' });
+    const { verdict } = checkHistory(history, { model: 'semaphore:1' });
     if (verdict === 'illegal') most += 1;
   });
   expect(grants).toBeGreaterThan(400);

@@ -155,6 +155,11 @@ test.each([
   expect(() => checkHistory([operation], { model })).toThrow(message);
 });
 
+test('names that look like slots are separate semaphores unless recordPeer wrote them', () => {
+  const history = [grant('a', 0, { names: ['tenant#1'] }), grant('b', 2, { names: ['tenant#2'] })];
+  expect(checkHistory(history, { model: 'semaphore:1' }).verdict).toBe('ok');
+});
+
 test.each([
   ['no client holds the lock', [...released, busy('b', 6)], [2]],
   ['a shares "x" with token 5 (operation 1)', [...downgraded, grant('b', 6)], [0, 1, 2]],

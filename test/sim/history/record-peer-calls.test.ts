@@ -50,6 +50,25 @@ test('tryAcquire on a semaphore records its permit, or a busy result', async () 
   expect(linesOf(recorder)).toEqual(['try pool#0 ok', 'try pool#0 busy', 'release pool#0 ok']);
 });
 
+test.each([
+  [1, 'ok'],
+  [2, 'illegal'],
+])('three permits in each of %d meshes are %s as semaphore:3', async (meshCount, verdict) => {
+  const { world, a, recorder } = await recordedMesh();
+  const meshes = [{ world, a }, await meshOfThree()].slice(0, meshCount);
+  for (const mesh of meshes) {
+    for (const name of ['smtp', 'smtp#1']) {
+      const pool = recordPeer(mesh.a, recorder).semaphore(name, 3);
+      await mesh.world.run(Promise.all([pool.acquire(), pool.acquire(), pool.acquire()]));
+      expect(await mesh.world.run(pool.tryAcquire())).toBeNull();
+    }
+  }
+  for (const strict of [false, true]) {
+    const options = { model: 'semaphore:3', strict } as const;
+    expect(checkHistory(recorder.operations, options).verdict).toBe(verdict);
+  }
+});
+
 test('a recorded lock exposes the properties, signal and loss of the real lock', async () => {
   const { world, a, recorded } = await recordedMesh();
   const acquire = vi.spyOn(a, 'acquire');
