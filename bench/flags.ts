@@ -94,6 +94,12 @@ export interface SingleHostFlags extends CommonFlags {
   readonly quick: boolean;
 }
 
+/** How long concurrent holders take, next to PostgreSQL's advisory locks. */
+export interface LongHoldFlags extends CommonFlags {
+  readonly suite: 'long-holds';
+  readonly quick: boolean;
+}
+
 export type Flags =
   | SpeedFlags
   | ServiceFlags
@@ -103,12 +109,14 @@ export type Flags =
   | ScheduleFlags
   | BatchFlags
   | WaiterFlags
-  | SingleHostFlags;
+  | SingleHostFlags
+  | LongHoldFlags;
 
 const scheduleSizes = ['2000x1', '2000x3', '20000x1', '20000x3'];
 
 const suitesText =
-  'speed, service, permits, schedules, batches, waiters, single-host, discovery or scale';
+  'speed, service, permits, schedules, batches, waiters, single-host, long-holds, ' +
+  'discovery or scale';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
@@ -118,6 +126,7 @@ export const usage: string = `Usage: npm run bench -- [options]
                    batches, how long a batch of jobs takes,
                    waiters, what a crashed waiter or a handoff costs,
                    single-host, what a free lock costs next to the last release,
+                   long-holds, what holding locks for seconds costs next to PostgreSQL,
                    discovery, what a mesh with discover costs, or
                    scale, what it costs with cached locks, and with many locks, voters or jobs
   --json           finish with a line of JSON
@@ -195,7 +204,7 @@ export function parseFlags(args: readonly string[]): Flags {
     const measures = namesIn('measures', values.measures, waiterMeasures) ?? waiterMeasures;
     return { suite, ...common, quick, measures };
   }
-  if (suite === 'single-host') {
+  if (suite === 'single-host' || suite === 'long-holds') {
     refuse(suite, { '--measures': values.measures, '--systems': values.systems });
     return { suite, ...common, quick };
   }

@@ -7,8 +7,8 @@
  * `busy.redis.pairP99Ms`. A failed measurement prints the reason, produces no figures, and sets the
  * exit code to 1. The keys depend on the suite:
  *
- * - `service`, `permits`, `scale`, `batches`, `waiters` and `single-host`: `medians` and `figures`.
- *   Each figure is a number, or `null` if a measurement is missing.
+ * - `service`, `permits`, `scale`, `batches`, `waiters`, `single-host` and `long-holds`: `medians`
+ *   and `figures`. Each figure is a number, or `null` if a measurement is missing.
  * - `discovery`: `medians` and `ratios`.
  * - `schedules`: `medians`, by jobs, instances, version and due time, as in
  *   `2000.3.today.first.cpuMs`.
@@ -22,6 +22,7 @@ import { runBatches } from './batches/suite.ts';
 import { Children } from './children.ts';
 import { runDiscovery } from './discovery/suite.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
+import { runLongHolds } from './long-holds/suite.ts';
 import { runPermits } from './permits/suite.ts';
 import { runScale } from './scale/suite.ts';
 import { runSchedules } from './schedules/suite.ts';
@@ -71,6 +72,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runWaiters(flags, stage);
     case 'single-host':
       return runSingleHost(flags, stage);
+    case 'long-holds':
+      return runLongHolds(flags, stage);
     case 'permits':
       return runPermits(flags, stage);
   }
