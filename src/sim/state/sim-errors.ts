@@ -1,7 +1,7 @@
 /** The error classes that a simulation throws or reports. */
 
 import { recognizeAcrossCopies } from '../../peer/api/across-copies.ts';
-import { isError } from '../../peer/api/thrown-values.ts';
+import { describeEach, isError } from '../../peer/api/thrown-values.ts';
 import { formatMs } from '../../peer/api/words.ts';
 
 /** Thrown when a wait in the scenario exceeds its timeout, measured in virtual time. */
@@ -152,7 +152,7 @@ function messageOf(details: SimFailureDetails, advice: readonly string[]): strin
   const { at, cause, events, faults, notes = [], repeat, seed, source } = details;
   // Protocol events explain only the failure of a built-in check.
   const isCheck = !/^(scenario|node .*|hang|real world|twice)$/.test(source);
-  const what = isError(cause) ? cause.message : String(cause);
+  const what = describeEach(cause, Infinity, (it) => (isError(it) ? it.message : String(it)));
   return [
     `Seed ${seed} failed after ${formatMs(at)} (${source}): ${what}`,
     ...advice,

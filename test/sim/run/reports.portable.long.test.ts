@@ -83,3 +83,13 @@ test('a report shows who acquired and lost a lock, and the error of a job', asyn
   expect(message).toMatch(/a acquired "invoice".*b acquired "invoice".*a lost "invoice" \(lease/s);
   expect(message).toContain('b: a job or worker threw: no such table');
 });
+
+test("a failed cleanup does not hide the scenario's error", async () => {
+  const run = runSim({ seeds: 1 }, async () => {
+    await using _ = {
+      [Symbol.asyncDispose]: () => Promise.reject(new Error('The pool is closed')),
+    };
+    throw new Error('Billed twice');
+  });
+  await expect(run).rejects.toThrow('Billed twice; cleanup failed: The pool is closed');
+});
