@@ -110,6 +110,7 @@ function simulationOf(runState: RunState): Simulation {
     tcp,
     hasEnded: false,
     real: (what, action) => callReal(runState, action, what),
+    onImmediate: () => runState.world.kernel.noteImmediate(),
     onCreatePeer: (options) => serviceChecks.onCreatePeer(options),
     onPeerUsed: requireOwnPeer,
     takeExitCode: () => serviceChecks.takeExitCode(),

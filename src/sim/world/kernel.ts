@@ -29,6 +29,9 @@ export const tasksMax: number = 20_000_000;
  */
 export const tasksPerInstantMax: number = 1_000_000;
 
+/** Maximum length of a chain of Node's own immediates. A longer one is assumed never to end. */
+const immediatesMax = 10_000;
+
 interface TurnEnd {
   readonly actor: Actor;
   callback(): void;
@@ -59,6 +62,8 @@ export class Kernel {
   #tasksBefore = 0;
   #turnEnds: TurnEnd[] = [];
   #hasMicrotasks = false;
+  /** How often the current turn has waited for Node's own immediates. */
+  #immediateCount = 0;
   readonly #realWork: RealWork[] = [];
 
   /** Schedules a task. If its time has passed, it runs after the current task. */
@@ -89,6 +94,16 @@ export class Kernel {
   }
 
   /**
+   * Lets one of Node's own immediates run within the current turn. After an endless chain, such as
+   * a loop that reads blobs until a timer fires, the run no longer waits for them.
+   */
+  noteImmediate(): void {
+    if (this.#hasMicrotasks || this.#immediateCount === immediatesMax) return;
+    this.#immediateCount += 1;
+    this.#hasMicrotasks = true;
+  }
+
+  /**
    * Runs until `isOver` returns true after a turn.
    *
    * @returns why the run cannot continue, or `null` if it has ended normally
@@ -108,6 +123,7 @@ export class Kernel {
       this.afterTurn();
       if (this.#hasMicrotasks || this.#turnEnds.length > 0) continue;
       if (isOver()) return null;
+      if (this.#immediateCount < immediatesMax) this.#immediateCount = 0;
       const { nextAtUs } = this.#schedule;
       if (nextAtUs > limitUs && nextAtUs < Number.POSITIVE_INFINITY) return 'time-limit';
       const task = this.#schedule.take();

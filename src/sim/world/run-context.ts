@@ -33,6 +33,8 @@ export interface Simulation {
   hasEnded: boolean;
   /** Runs `action` while virtual time stands still. `what` names it in the error for a timeout. */
   real<T>(what: string, action: () => T | Promise<T>): Promise<T>;
+  /** Called for each real immediate that Node itself sets. */
+  onImmediate(): void;
   onCreatePeer(options: unknown): void;
   /** Called for each call to the peer of the process that runs `owner`. */
   onPeerUsed(owner: Application): void;

@@ -85,3 +85,11 @@ test('a pause delays a result, and a crash drops it', () =>
     await sim.sleep(200);
     expect(finished).toEqual(['c', 'a']);
   }));
+
+test('a loop that only reads blobs does not stop virtual time forever', () =>
+  runSim({ seeds: 1, nodes: 1 }, async () => {
+    const signal = AbortSignal.timeout(50);
+    for (let count = 0; count < 20_000 && !signal.aborted; count++)
+      await text(new Blob(['a']).stream());
+    expect(signal.aborted).toBe(true);
+  }));

@@ -173,3 +173,15 @@ test('HTTP/2 without TLS uses the simulated network', () =>
     });
     await sim.sleep(100);
   }));
+
+test('an HTTP/2 session that is open at the end of a run prints no warning', async () => {
+  const warn = vi.spyOn(console, 'warn');
+  onTestFinished(() => warn.mockRestore());
+  await simulate(async (sim) => {
+    await sim.node('a').run(() => {
+      http2.createServer((_request, response) => response.end()).listen(80);
+    });
+    await sim.node('b').run(() => text(http2.connect('http://a').request()));
+  });
+  expect(warn).not.toHaveBeenCalled();
+});
