@@ -26,6 +26,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'tests the built package, or code from the manual': [
     'test/sim/guards/late-code.long.test.ts',
     'test/sim/node-apis/load.long.test.ts',
+    'test/sim/node-apis/rate-limiters.long.test.ts',
     'test/sim/stored/record.ts',
     'test/sim/trace/page.long.test.ts',
     'test/system/examples/billing.ts',
