@@ -6,7 +6,9 @@ import { createPeer, type Lock, type PeerStatus } from '../../../src/peer/index.
 
 const ttl = 6_000;
 
-beforeEach(() => vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] }));
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['Date', 'performance', 'setTimeout', 'clearTimeout'] });
+});
 afterEach(() => vi.useRealTimers());
 
 /** A standalone peer whose locks have the deadline that the test sets in `voters`. */
@@ -65,6 +67,22 @@ test.each(['steal', 'close'])('the clock passes the end of the ttl on a %s', asy
   await store.acquire('job', 'a', ttl);
   expect(meshClock.now()).toBeLessThan(trustedUntil);
   await (event === 'steal' ? peer.acquire('nest:job', { steal: true }) : peer.close());
+  expect(meshClock.now()).toBeGreaterThanOrEqual(trustedUntil);
+  expect(await store.renew('job', 'a', ttl)).toBe(false);
+});
+
+test.each([
+  ['a steal', (peer) => peer.acquire('nest:job', { steal: true })],
+  ['a pause', () => vi.advanceTimersByTimeAsync(ttl)],
+  ['a suspend of the host', () => vi.setSystemTime(Date.now() + ttl)],
+])('after the wall clock is set back, %s still ends the ttl', async (_, event) => {
+  const { peer, store } = await setUp();
+  const trustedUntil = meshClock.now() + ttl;
+  await store.acquire('job', 'a', ttl);
+  vi.setSystemTime(Date.now() - 60_000);
+  expect(await store.renew('job', 'a', ttl)).toBe(true);
+  expect(meshClock.now()).toBeLessThan(trustedUntil);
+  await event(peer);
   expect(meshClock.now()).toBeGreaterThanOrEqual(trustedUntil);
   expect(await store.renew('job', 'a', ttl)).toBe(false);
 });
