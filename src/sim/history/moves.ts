@@ -91,7 +91,7 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
   const nested = rules.isFenced ? nestedReadersIn(history) : null;
   const moves: Move[] = [];
   for (const [index, recorded] of history.entries()) {
-    const operation = rules.name.startsWith('semaphore') ? withoutSlot(recorded) : recorded;
+    const operation = rules.name.startsWith('semaphore') ? withoutSlot(recorded, rules) : recorded;
     const kind = kindOf(operation, rules);
     if (kind === null) continue;
     const unsupported = unsupportedReasonOf(operation, rules);
@@ -120,13 +120,18 @@ function movesOf(history: readonly HistoryOperation[], rules: LockRules): readon
 
 /**
  * Renames a permit that `recordPeer` recorded as `NAME#SLOT`, so that all slots count toward one
- * limit. Its hold id ends with a counter. In other histories, `tenant#1` can be a whole semaphore.
+ * limit. The `#` stays, because a lock can have the same name as a semaphore.
+ *
+ * 0.8.0 did not mark its permits, so they look like a recorded lock such as `order#42`. Only the
+ * slots below the limit count then, because that many locks can never exceed it.
  */
-function withoutSlot(operation: HistoryOperation): HistoryOperation {
+function withoutSlot(operation: HistoryOperation, { capacity }: LockRules): HistoryOperation {
   const { hold = '', names } = operation;
   const [name] = names;
-  if (names.length > 1 || typeof name !== 'string' || !/\.\d+$/.test(hold)) return operation;
-  return { ...operation, names: [name.replace(/#\d+$/, '')] };
+  if (names.length > 1 || typeof name !== 'string') return operation;
+  const slot = Number(/#(\d+)$/.exec(name)?.[1]);
+  const isPermit = /\.\d+\.permit$/.test(hold) || (/\.\d+$/.test(hold) && slot < capacity);
+  return isPermit ? { ...operation, names: [name.replace(/#\d+$/, '#')] } : operation;
 }
 
 /**

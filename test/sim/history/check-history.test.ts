@@ -155,6 +155,14 @@ test.each([
   expect(() => checkHistory([operation], { model })).toThrow(message);
 });
 
+test('the permits that 0.8.0 recorded count toward one limit', () => {
+  const history = ['smtp#0', 'smtp#1', 'smtp#0'].map((name, at) => {
+    return grant('a', 2 * at, { hold: `a.${at + 1}`, names: [name] });
+  });
+  expect(checkHistory(history.slice(0, 2), { model: 'semaphore:2' }).verdict).toBe('ok');
+  expect(checkHistory(history, { model: 'semaphore:2' }).verdict).toBe('illegal');
+});
+
 test('names that look like slots are separate semaphores unless recordPeer wrote them', () => {
   const history = [grant('a', 0, { names: ['tenant#1'] }), grant('b', 2, { names: ['tenant#2'] })];
   expect(checkHistory(history, { model: 'semaphore:1' }).verdict).toBe('ok');

@@ -69,6 +69,26 @@ test.each([
   }
 });
 
+/** Records `permits` permits of `smtp`, and a lock for each name, which are all held at once. */
+async function historyOf(permits: number, names: string[] = []) {
+  const { world, recorded, recorder } = await recordedMesh();
+  const pool = recorded.semaphore('smtp', permits);
+  for (let count = 0; count < permits; count++) await world.run(pool.acquire());
+  for (const name of names) await world.run(recorded.acquire(name));
+  return recorder.operations;
+}
+
+test.each([
+  ['have numbered names', ['order#1', 'order#2', 'order#3', 'order#4']],
+  ["have the semaphore's name", ['smtp']],
+])('locks that %s do not count as permits', async (_, names) => {
+  expect(checkHistory(await historyOf(3, names), { model: 'semaphore:3' }).verdict).toBe('ok');
+});
+
+test('a semaphore with four permits is illegal as semaphore:3', async () => {
+  expect(checkHistory(await historyOf(4), { model: 'semaphore:3' }).verdict).toBe('illegal');
+});
+
 test('a recorded lock exposes the properties, signal and loss of the real lock', async () => {
   const { world, a, recorded } = await recordedMesh();
   const acquire = vi.spyOn(a, 'acquire');
