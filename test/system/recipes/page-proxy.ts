@@ -17,11 +17,11 @@ import { nginxConfig } from './nginx.ts';
 
 export async function pageBehindNginx(): Promise<void> {
   const site = new Site();
-  const peer = await site.start('a', { secret });
+  const page = (await site.start('without-secret')).page();
+  const [peer] = await site.startVoters();
   const plain = await site.serve(peer.page());
   const trusting = await site.serve(peer.page({ trustLoopback: true }));
   const guarded = await site.serve(peer.page({ password }));
-  const page = (await site.start('b')).page();
   const application = await site.serve((request, response) => page(request, response));
   const locations = `
     location /old { proxy_pass ${trusting}/; proxy_http_version 1.0; }
@@ -34,7 +34,7 @@ export async function pageBehindNginx(): Promise<void> {
     for (const [path, key] of Object.entries(keys)) {
       assert.equal((await fetch(`${url}/${path}?data`)).status, 401);
       const answer = await fetch(`${url}/${path}?data`, { headers: signIn(key) });
-      assert.match(await answer.text(), /"from":"a"/);
+      assert.match(await answer.text(), /"from":"orders-1"/);
     }
     assert.equal((await fetch(`${url}/mounted?data`)).status, 403);
   }).finally(() => site.close());
