@@ -2,7 +2,7 @@
 
 import { describeMs } from '../../peer/api/words.ts';
 import type { JobReport, RecentRun } from '../observer/report.ts';
-import { describeOutcome, printableLines } from './job-rows.ts';
+import { describeOutcome, printableError } from './job-rows.ts';
 import { formatMoment } from './text.ts';
 
 export interface RecentRow {
@@ -32,7 +32,7 @@ export function recentRows(job: JobReport, at: number): RecentRows {
   const { failures, latestError, recent = [] } = job;
   const rows = recent.map((run) => describeRecent(run, at));
   if (latestError === undefined || failures) return { rows, latestError: null };
-  const message = printableLines(latestError.message);
+  const message = printableError(latestError.message);
   return { rows, latestError: { at: formatMoment(latestError.at, at), message } };
 }
 

@@ -218,7 +218,7 @@ async function withSchedules(page: Page, site: Site): Promise<void> {
   await see(
     page,
     'Jobs',
-    /invoices failed \(attempt 2\).*:00Error: <img src=x>\\u202ex{188}archive/,
+    /invoices failed \(attempt 2\).*:00Error: <img src=x>\\u202ex{188}…archive/,
   );
   await see(page, 'Locks', '2 candidates');
   assert.equal(await page.locator('body img').count(), 0);
