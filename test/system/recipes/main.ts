@@ -23,6 +23,7 @@ import { pageEventCases } from './page-events.ts';
 import { pageFindCases } from './page-find.ts';
 import { pageJobsCases } from './page-jobs.ts';
 import { pageBehindHttps, pageBehindNginx } from './page-proxy.ts';
+import { pageReadingCases } from './page-reading.ts';
 import { underPm2 } from './pm2.ts';
 import { keepRunsInFolder, reloadInFolder, scaleInFolder } from './pm2-single-host.ts';
 import { alertsUnderPm2, underPrometheus, withPromtool } from './prometheus.ts';
@@ -68,6 +69,7 @@ const cases = {
   ...pageJobsCases,
   ...pageEventCases,
   ...pageFindCases,
+  ...pageReadingCases,
   'the dashboard asks for its password behind a proxy on loopback': pageBehindNginx,
   'a browser signs in to the dashboard behind an HTTPS proxy': pageBehindHttps,
   'systemd accepts its units': underSystemd,

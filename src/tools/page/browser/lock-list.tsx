@@ -45,6 +45,11 @@ export function LockList({ snapshot: { rows, note, chosen }, viewState, onViewCh
     document.onkeydown = onKey;
     if (hadFocus && document.activeElement === document.body) focus(tabStop, true);
   });
+  // On a phone, the selected lock is above the field, and its height changes with the search.
+  useLayoutEffect(() => {
+    if (document.activeElement === field.current)
+      field.current?.scrollIntoView({ block: 'nearest' });
+  }, [chosen?.key]);
   return (
     <section class="card locks" aria-label="Locks">
       <Search

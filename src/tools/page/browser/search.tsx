@@ -18,6 +18,7 @@ export function Search({ what, value, field = null, onSearch }: Props) {
       <input
         ref={field}
         type="search"
+        dir="auto"
         aria-label={`Find a ${what}`}
         placeholder={`Find a ${what} by name`}
         autocapitalize="off"
