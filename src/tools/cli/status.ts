@@ -28,7 +28,7 @@ export async function status(view: MeshView): Promise<CommandResult> {
   const lines: (Line | string)[] = [verdict, ...waitLines(report), ...epochLines(report), ''];
   const voters = peerTable(report, listedMembers(report));
   if (voters.length > 0) lines.push(...voters, '');
-  lines.push(...discoveryLines(report), describeLoad(report));
+  lines.push(...discoveryLines(report), describeLoad(report, locks));
   const members = report.peers.length - report.mesh.voters.length;
   if (members > 0 && voters.length > 0) {
     lines.push(`${formatCount(members, 'member', 'members')} can take locks without voting.`);

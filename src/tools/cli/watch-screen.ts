@@ -150,7 +150,7 @@ export class WatchScreen {
       ...findingLines(report),
     ];
     const mesh = screenRows([...top, '', ...peerTable(report)]);
-    const notes = ['', describeLoad(report), ...unansweredLines(locks)];
+    const notes = ['', describeLoad(report, locks), ...unansweredLines(locks)];
     if (locks.truncated) notes.push('Some locks are not listed. Press / to search all locks.');
     const head = [...mesh.slice(0, Math.ceil(height / 2)), ...screenRows(notes)];
     if (this.#rows.length === 0)

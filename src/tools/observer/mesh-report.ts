@@ -15,7 +15,7 @@ export const askedMembersMax = 256;
 type PeerResponse = Pick<PeerEntry, 'report' | 'missing' | 'roundTripMs' | 'clockOffsetMs'>;
 
 export async function reportMesh(client: QueryClient, probe: boolean): Promise<MeshReport> {
-  const { peer, runtime } = client.parts;
+  const { journal, peer, runtime } = client.parts;
   const { addresses: urls, options } = client.parts.mesh;
   const { leaseMs: lease, ...mesh } = options;
   const { members } = peer.status();
@@ -28,6 +28,10 @@ export async function reportMesh(client: QueryClient, probe: boolean): Promise<M
   const links = [...responses.values()].flatMap(({ report }) => report?.links ?? []);
   const addresses = new Map(links.map((link) => [link.peer, link.url ?? link.address]));
   const ids = new Set([...mesh.voters, ...[...asked, ...addresses.keys()].sort()]);
+  // A member that shut down while the others were responding is gone, not unresponsive.
+  for (const { graceful, peer: id } of journal.departures) {
+    if (graceful && !mesh.voters.includes(peerId(id))) ids.delete(id);
+  }
   const linked = new Set(members);
   const peers = [...ids].map((id): PeerEntry => {
     const entry = responses.get(id) ?? missingResponse(linked.has(id) ? 'unasked' : 'unreachable');

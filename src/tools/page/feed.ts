@@ -1,6 +1,7 @@
 /** Builds the dashboard snapshots for all browser tabs. It queries the mesh only on request. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nameBytesMax } from '../../protocol/model/resources.ts';
 import type { MeshView } from '../observer/observer.ts';
 import { parsePermitName } from '../observer/permit-names.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
@@ -72,13 +73,14 @@ export class Feed {
 
   async #search(text: string, all: LocksReport): Promise<LocksReport> {
     if (text === '') return all;
-    if (all.truncated) {
+    // The voters reject a search that is longer than any name.
+    if (all.truncated && text.trim().length <= nameBytesMax) {
       const ask = () => searchLocks(this.#view, text, limit);
       return this.#searches.get(JSON.stringify({ search: text }), ask);
     }
     const search = text.trim().toLowerCase();
     const locks = all.locks.filter(({ name }) => name.toLowerCase().includes(search));
-    return { ...all, locks, total: locks.length };
+    return { ...all, locks, total: locks.length, truncated: false };
   }
 
   async #choose(name: string, found: LocksReport, { report, locks }: Sample): Promise<ChosenLock> {

@@ -79,12 +79,10 @@ async function answer(request: IncomingMessage, feed: Feed): Promise<Answer> {
     job: textOf('job'),
     opened: textOf('opened'),
   };
-  const { search, lock, job, opened } = viewState;
-  const texts = [search.trim(), lock, job.trim(), opened];
-  if (texts.some((text) => Buffer.byteLength(text) > nameBytesMax)) {
+  if ([viewState.lock, viewState.opened].some((name) => Buffer.byteLength(name) > nameBytesMax)) {
     return {
       status: 400,
-      body: `The search text, lock name or job name is too long (maximum: ${nameBytesMax} bytes).`,
+      body: `The lock name or job name is too long (maximum: ${nameBytesMax} bytes).`,
     };
   }
   const body = JSON.stringify(await feed.snapshot(viewState));

@@ -1,6 +1,7 @@
 /** Formats locks for the dashboard, with the same wording as the CLI. */
 
 import { printable, printableName } from '../../peer/api/printable.ts';
+import { truncate } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport } from '../observer/report.ts';
 import { explainLock } from '../report/explain-lock.ts';
 import {
@@ -50,24 +51,36 @@ export function lockTableNote(found: LocksReport, count: number, search: string)
     return note(`Showing ${shown} of ${all}, ${order}. Search to find the others.`);
   }
   if (count > 0) return note(`${formatCount(count, 'lock')}, ${order}.`);
-  if (search !== '') return note(`No locks found matching "${printable(search)}".`);
+  if (search !== '') return note(describeNoMatch('locks', search));
   return note(unanswered ? 'No locks found.' : 'No locks are held, and no calls are waiting.');
+}
+
+export function describeNoMatch(what: 'locks' | 'jobs', search: string): string {
+  return `No ${what} found matching "${printable(truncate(search.trim(), 100))}".`;
 }
 
 export function describeChosen(row: LockRow, report: MeshReport, locks: LocksReport): ChosenLock {
   const { steps, why } = explainLock(row, report, locks);
   const command = commandFor('steal', row.lockName);
-  const holders = row.holders.filter(isInUse).slice(0, claimsMax);
+  const holders = selectClaims(row.holders.filter(isInUse));
+  const waiters = selectClaims(row.waiters.map((waiter, index) => ({ ...waiter, index })));
   const claimOf = ({ peer, since }: Claim): Claim => ({ peer: printable(peer), since });
   return {
     ...describeRow(row, report, locks),
     why,
     holders: holders.map((holder) => ({ ...claimOf(holder), token: holder.token })),
-    waiters: row.waiters.slice(0, claimsMax).map(claimOf),
+    waiters: waiters.map((waiter) => ({ ...claimOf(waiter), index: waiter.index })),
     unlisted: Math.max(0, row.holderCount - claimsMax) + Math.max(0, row.waiterCount - claimsMax),
     steps: steps.map((step) => step.replace(` ${command}`, '')),
     command: steps.at(-1)?.endsWith(command) ? command : null,
   };
+}
+
+/** Selects the claims to show, in order. The first claim of each peer takes precedence. */
+function selectClaims<Listed extends Claim>(claims: readonly Listed[]): Listed[] {
+  const firsts = claims.filter((claim) => claim === claims.find(({ peer }) => peer === claim.peer));
+  const selected = [...new Set([...firsts, ...claims])].slice(0, claimsMax);
+  return claims.filter((claim) => selected.includes(claim));
 }
 
 /**

@@ -2,10 +2,18 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
+import { isJoining } from '../report/absences.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';
-import { epochLines, type VoterRow, verdictOf, voterRows, waitLines } from '../report/summary.ts';
+import {
+  epochLines,
+  loadOf,
+  type VoterRow,
+  verdictOf,
+  voterRows,
+  waitLines,
+} from '../report/summary.ts';
 import { formatTime } from '../report/text.ts';
 import type { History } from './history.ts';
 import { describeCrashes, findIncidents } from './incidents.ts';
@@ -21,9 +29,6 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
   const worst = lockRows(locks).find(isBlocking);
   const crashes = describeCrashes(report);
   const health = tone === 'warning' || crashes ? 'warning' : 'good';
-  const sum = (key: 'held' | 'waiting'): number => {
-    return report.peers.reduce((total, peer) => total + (peer.report?.counts[key] ?? 0), 0);
-  };
   return {
     at: locks.at,
     time: formatTime(locks.at),
@@ -40,12 +45,12 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
     worst: worst
       ? { ...describeRow(worst, report, locks), waiting: describeQueue(worst, locks) }
       : null,
-    isPartial: report.peers.some((peer) => peer.report === null),
-    held: sum('held'),
-    waiting: sum('waiting'),
+    ...loadOf(report, locks),
     rates: history.rates,
     voters: voterRows(report).map(describeVoter),
-    members: report.peers.filter(({ role }) => role === 'member').map(describePeer),
+    members: report.peers
+      .filter(({ role }) => role === 'member')
+      .map((member) => describeMember(member, report)),
     faults: findingsOf(report).map((finding) => localizeFinding(finding, report.at)),
     handOvers: history.handoffs.map((event) => withTime(event, locks.at)),
     incidents: findIncidents(report).map((event) => withTime(event, locks.at)),
@@ -71,16 +76,19 @@ function discoveryOf(report: MeshReport): Discovery | null {
   return text === null ? null : { text, addresses, unlisted: rows.length - addresses.length };
 }
 
-function describePeer({ id, missing, report, roundTripMs }: PeerEntry): MapPeer {
-  const linked = report?.status.voters.filter(
-    ({ self, state }) => !self && state !== 'unreachable',
-  );
+function describePeer({ id, report, roundTripMs }: PeerEntry): Omit<MapPeer, 'health'> {
+  const failed = report?.links.filter(({ state }) => state !== 'up');
   return {
     id: printable(id),
-    health: missing === 'silent' || missing === 'unreachable' ? 'bad' : 'good',
     roundTripMs,
-    links: linked?.map((voter) => printable(voter.id)) ?? null,
+    failedLinks: failed?.map(({ peer }) => printable(peer)) ?? null,
   };
+}
+
+function describeMember(member: PeerEntry, report: MeshReport): MapPeer {
+  const { id, missing } = member;
+  const isLost = missing === 'silent' || (missing === 'unreachable' && !isJoining(id, report));
+  return { ...describePeer(member), health: isLost ? 'bad' : 'good' };
 }
 
 function describeVoter(voter: VoterRow): Voter {

@@ -4,42 +4,69 @@
  */
 
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
-import type { MeshReport } from '../observer/report.ts';
+import type { DepartureReport, MeshReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
 import { isUnresponsive, reportingPeers } from './findings-model.ts';
 
 /** How long a voter may take to query a listed address again. */
 const staleResponseMs = 15_000;
 
+/** Time that a peer may take to join on a busy host, however short the lease is. */
+export const joinMs = 5_000;
+
 /** Returns the addresses that a voter finds unresponsive and that belong to no reported peer. */
 export function unresponsiveAddresses(report: MeshReport): readonly AddressStatus[] {
   const known = addressesOfPeers(report);
   const unresponsive = votersOf(report)
     .flatMap(listedBy)
-    .filter(({ address, result }) => result === 'silent' && !known.has(address));
+    .filter((each) => each.result === 'silent' && !isFromShutdown(each, report))
+    .filter(({ address }) => !known.has(address));
   return [...new Map(unresponsive.map((each) => [each.address, each])).values()];
 }
 
 /**
- * Counts the listed instances that are missing from the mesh. An address without a result counts
- * too, because a dial takes seconds to show that an address is unresponsive.
+ * Returns whether a shutdown explains a failed query. A peer that is exiting accepts connections
+ * and then closes them, whereas a frozen one lets them time out.
+ */
+export function isFromShutdown({ cause }: AddressStatus, report: MeshReport): boolean {
+  return cause === 'closed' && recentDepartures(report).some(({ graceful }) => graceful);
+}
+
+/**
+ * Counts the listed instances that are missing from the mesh. An instance that is starting or has
+ * just shut down is listed without being linked too, so only a sign of trouble makes one count.
  */
 export function countAbsent(report: MeshReport): number {
   const [voter] = votersOf(report);
   if (voter === undefined) return 0;
-  const present = [voter.id, ...voter.members].filter((id) => !isUnresponsive(id, report));
-  const accounted = [...present, ...recentShutdowns(report)];
-  return listedBy(voter).filter(({ result, detail }) => {
-    return result === 'answers' ? !accounted.includes(detail ?? '') : result !== 'refuses';
+  const lost = recentDepartures(report).flatMap(({ graceful, peer }) => (graceful ? [] : peer));
+  const lockedOut = reportingPeers(report)
+    .flatMap((peer) => peer.report.lockouts ?? [])
+    .flatMap(({ ms, peer }) => (ms < joinMs ? [] : peer));
+  return listedBy(voter).filter((status) => {
+    if (status.result === 'silent') return !isFromShutdown(status, report);
+    if (status.result === 'refuses') return false;
+    // A dial takes seconds to show that the address of a lost peer is unresponsive.
+    if (status.result === 'unasked') return lost.length > 0;
+    const id = status.detail ?? '';
+    if (isUnresponsive(id, report)) return true;
+    return !voter.members.includes(id) && (lost.includes(id) || lockedOut.includes(id));
   }).length;
 }
 
-/** Returns the peers that have just shut down, and whose last response may still be listed. */
-function recentShutdowns(report: MeshReport): string[] {
+/** Returns whether a member has connected so recently that some voters may not know it yet. */
+export function isJoining(member: string, report: MeshReport): boolean {
+  return reportingPeers(report)
+    .flatMap((peer) => peer.report.links)
+    .filter(({ peer }) => peer === member)
+    .every(({ since, state }) => state === 'up' && report.at - since < joinMs);
+}
+
+/** Returns the departures that the latest results for the addresses may not reflect yet. */
+function recentDepartures(report: MeshReport): DepartureReport[] {
   return reportingPeers(report)
     .flatMap((peer) => peer.report.departures ?? [])
-    .filter(({ at, graceful }) => graceful && report.at - at < staleResponseMs)
-    .map(({ peer }) => peer);
+    .filter(({ at }) => report.at - at < staleResponseMs);
 }
 
 /** Returns the addresses of all peers in the report, including peers that did not respond. */

@@ -4,7 +4,7 @@ import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
 import { describeMs } from '../../peer/api/words.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { unresponsiveAddresses } from './absences.ts';
+import { isFromShutdown, unresponsiveAddresses } from './absences.ts';
 import { askedStatus } from './findings-model.ts';
 import { formatCount, formatTime } from './text.ts';
 
@@ -38,8 +38,9 @@ export function addressRows(report: MeshReport): AddressRow[] {
   const ids = new Map(
     report.peers.map((peer) => [peer.report?.status.discovery?.address, peer.id]),
   );
+  const own = askedStatus(report)?.discovery?.addresses ?? [];
   const all = [
-    ...(askedStatus(report)?.discovery?.addresses ?? []),
+    ...own.filter((each) => !isFromShutdown(each, report)),
     ...unresponsiveAddresses(report),
   ];
   return [...new Map(all.map((each) => [each.address, each])).values()]

@@ -3,6 +3,7 @@
 import { describeMs } from '../../peer/api/words.ts';
 import { unresponsiveFix } from '../../peer/discovery/explanations.ts';
 import type { LockoutReport, MeshReport, PeerReport } from '../observer/report.ts';
+import { joinMs } from './absences.ts';
 import { type Listing, reportsOf } from './findings-addresses.ts';
 import {
   type DiscoveringPeer,
@@ -10,9 +11,6 @@ import {
   isDirectorySource,
 } from './findings-discovery.ts';
 import { type Finding, formatPeers, reportingPeers } from './findings-model.ts';
-
-/** Time that a peer may take to join on a busy host, however short the lease is. */
-const joinMs = 5_000;
 
 /** Returns the listed instances that have had no quorum for longer than a voter change takes. */
 export function lockoutsOf(report: MeshReport, listing?: Listing): readonly LockoutReport[] {

@@ -5,7 +5,7 @@ import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList, describeMs } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
 import { countAbsent } from './absences.ts';
-import { askedStatus, usesDiscovery } from './findings-model.ts';
+import { askedStatus, reportingPeers, usesDiscovery } from './findings-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
 import { commandFor, formatCount } from './text.ts';
@@ -125,15 +125,35 @@ export function waitLines(report: MeshReport): string[] {
   return waiting ? [printable(waiting.message)] : [];
 }
 
-/** Returns a sentence with the total held locks and waiting calls of the peers that reported. */
-export function describeLoad({ peers }: MeshReport): string {
+interface Load {
+  readonly held: number;
+  readonly waiting: number;
+  /** Whether the counts may be too low, because a peer did not report. */
+  readonly isPartial: boolean;
+}
+
+/** Counts the held locks and the waiting calls. */
+export function loadOf(report: MeshReport, { locks, truncated }: LocksReport): Load {
+  const reporting = reportingPeers(report);
   const sum = (key: 'held' | 'waiting'): number => {
-    return peers.reduce((total, { report }) => total + (report?.counts[key] ?? 0), 0);
+    return reporting.reduce((total, peer) => total + peer.report.counts[key], 0);
   };
-  const held = formatCount(sum('held'), 'lock is held', 'locks are held');
-  const isPartial = peers.some(({ report }) => report === null);
-  const scope = isPartial ? ' (counting only the peers that responded)' : '';
-  return `${held}, and ${formatWaiterCount(sum('waiting'))}${scope}.`;
+  // The voters keep the locks of a holder that has vanished, until they expire.
+  const { length: unconfirmed } = locks
+    .flatMap(({ holders }) => holders)
+    .filter(({ kind, peer }) => kind === 'unknown' && !reporting.some(({ id }) => id === peer));
+  return {
+    held: sum('held') + unconfirmed,
+    waiting: sum('waiting'),
+    isPartial: reporting.length < report.peers.length || (unconfirmed > 0 && truncated),
+  };
+}
+
+export function describeLoad(report: MeshReport, locks: LocksReport): string {
+  const { held, isPartial, waiting } = loadOf(report, locks);
+  const heldLocks = formatCount(held, 'lock is held', 'locks are held');
+  const scope = isPartial ? ' (or more, because not all peers responded)' : '';
+  return `${heldLocks}, and ${formatWaiterCount(waiting)}${scope}.`;
 }
 
 export function formatWaiterCount(count: number): string {

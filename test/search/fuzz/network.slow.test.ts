@@ -131,8 +131,8 @@ test('a mutated report is rejected, or the CLI can format it', async () => {
           ? [await receive(bytes, isMeshReport), locks]
           : [report, await receive(bytes, isLocksReport)];
       if (theirReport === undefined || theirLocks === undefined) return false;
-      for (const describe of [findingsOf, verdictOf, voterRows, describeLoad])
-        describe(theirReport);
+      for (const describe of [findingsOf, verdictOf, voterRows]) describe(theirReport);
+      describeLoad(theirReport, theirLocks);
       for (const row of lockRows(theirLocks)) {
         lockCells(row, theirLocks.at);
         explainLock(row, theirReport, theirLocks);

@@ -12,6 +12,8 @@ export const pageFindCases: Readonly<Record<string, () => Promise<void>>> = {
   'the lock search finds an exact name beyond the limit of a query': () =>
     inChromium((page, site) => byExactName(page, site, 1_200)),
   'the lock search finds long names, whose rows show their ends': () => inChromium(byLongName),
+  'the lock search says that the lock it found has become free': () => inChromium(untilFree),
+  'a search that is longer than any name finds nothing': () => inChromium(withLongSearch),
   'the lock search leaves the arrow keys and the job search alone': () => inChromium(withKeys),
   'the lock search and the job search filter stale rows': () => inChromium(whileStale),
   'the lock table keeps the name of a released semaphore': () => inChromium(withSemaphore),
@@ -83,6 +85,35 @@ async function byLongName(page: Page, site: Site): Promise<void> {
     await lockSearch(page).fill(` ${name} `);
     await seeFirstAndSelected(page, name);
   }
+}
+
+async function untilFree(page: Page, site: Site): Promise<void> {
+  const [a, b] = await site.startVoters();
+  const acquire = (_: unknown, at: number) => b.acquire(`invoice:${at}`);
+  const locks = await Promise.all(Array.from({ length: 200 }, acquire));
+  await open(page, site, a);
+  await lockSearch(page).fill('invoice:1');
+  await see(page, 'Locks', 'exact match first');
+  await locks[1]?.release();
+  await see(page, 'Selected lock', 'invoice:1This lock is free.');
+  await lockSearch(page).fill('invoice:10');
+  await seeFirstAndSelected(page, 'invoice:10');
+}
+
+async function withLongSearch(page: Page, site: Site): Promise<void> {
+  const [a, b] = await site.startVoters();
+  // With this many locks, the voters carry out the search.
+  await Promise.all(Array.from({ length: 201 }, (_, at) => b.acquire(`invoice:${at}`)));
+  await runJob(b, 'digest');
+  await open(page, site, a);
+  for (const text of ['x'.repeat(1_025), 'é'.repeat(513), '€'.repeat(20_000)]) {
+    for (const field of [lockSearch(page), jobSearch(page)]) await field.fill(text);
+    await page.reload();
+    await see(page, 'Locks', `No locks found matching "${text[0]}`);
+    await see(page, 'Jobs', `No jobs found matching "${text[0]}`);
+  }
+  await lockSearch(page).press('Escape');
+  await see(page, 'Locks', '13 of 201');
 }
 
 async function withKeys(page: Page, site: Site): Promise<void> {

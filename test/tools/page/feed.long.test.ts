@@ -1,10 +1,12 @@
 /** What the dashboard shows for a real mesh through an observer, and how often it queries. */
 
+import type { Peer } from 'lockmesh';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createObserver } from '../../../src/tools/observer/index.ts';
 import { Feed } from '../../../src/tools/page/feed.ts';
 import { SharedAnswers } from '../../../src/tools/page/shared-answers.ts';
 import { refreshMs } from '../../../src/tools/page/snapshot.ts';
+import { eventually } from '../../support/eventually.ts';
 import { Site, secret } from '../../support/site.ts';
 
 const site = new Site();
@@ -51,6 +53,24 @@ test('without a quorum, the dashboard does not suggest restarting the holder', a
   await Promise.all([peers[1].close(), peers[2].close()]);
   const { chosen } = await feed.snapshot({ search: '', lock: '' });
   expect(chosen).toMatchObject({ why: expect.stringMatching(/^Too few voters/), steps: [] });
+});
+
+test('the selected lock names each peer, however many calls a different peer has', async () => {
+  const { feed, peers } = await startFeed();
+  const [a, b, c] = peers;
+  const read = (peer: Peer) => peer.acquire('prices', { mode: 'shared' });
+  for (let count = 0; count < 12; count++) await read(a);
+  await read(b);
+  for (let count = 0; count < 12; count++) b.acquire('prices').catch(() => {});
+  const select = async () => (await feed.snapshot({ search: '', lock: 'prices' })).chosen;
+  await eventually(async () => expect((await select())?.unlisted).toBe(13));
+  c.acquire('prices').catch(() => {});
+  await eventually(async () => {
+    const chosen = await select();
+    expect(chosen?.unlisted).toBe(14);
+    expect(chosen?.holders.at(-1)).toMatchObject({ peer: 'orders-2' });
+    expect(chosen?.waiters.at(-1)).toMatchObject({ peer: 'orders-3', index: 12 });
+  });
 });
 
 test('a response is cached for a second, and at most 8 queries are sent per second', async () => {

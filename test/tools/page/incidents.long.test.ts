@@ -89,6 +89,33 @@ test('many graceful shutdowns do not hide a crash', async () => {
   expect(await look()).toMatchObject(crashed);
 });
 
+test('a member that shuts down while it is being queried leaves no sign', async () => {
+  const { m, observer, world } = await startMesh();
+  world.network.silence('m', 'a');
+  const reporting = observer.report();
+  await world.settle();
+  const closing = m.close();
+  await world.settle();
+  world.network.mend('m', 'a');
+  await world.run(closing);
+  await world.advance(2_000);
+  const [report, locks] = await world.run(Promise.all([reporting, observer.locks()]));
+  expect(describeMesh(report, locks, new History())).toMatchObject({ ...calm, faults: [] });
+});
+
+test.each(['a', 'b'])('a new member that cannot reach %s is a fault only later', async (voter) => {
+  const { look, startMember, world } = await startMesh();
+  world.network.silence('web', voter);
+  await startMember('web');
+  const looksWell = async () => {
+    const { faults, members } = await look();
+    return faults.length === 0 && members.every(({ health }) => health === 'good');
+  };
+  expect(await looksWell()).toBe(true);
+  await world.advance(5_000);
+  expect(await looksWell()).toBe(false);
+});
+
 test('one voter that reports departures is enough to show a crash', async () => {
   const { look, world } = await startMesh();
   world.network.crash('m');

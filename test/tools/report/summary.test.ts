@@ -1,8 +1,11 @@
-/** How the CLI and the dashboard describe waits that are normal. */
+/** How the CLI and the dashboard describe waits, absent instances and held locks. */
 
 import { expect, test } from 'vitest';
+import { listLocks } from '../../../src/tools/cli/locks.ts';
 import { status } from '../../../src/tools/cli/status.ts';
 import { observePeer } from '../../../src/tools/observer/index.ts';
+import { History } from '../../../src/tools/page/history.ts';
+import { describeMesh } from '../../../src/tools/page/overview.ts';
 import { countAbsent } from '../../../src/tools/report/absences.ts';
 import { explainLock } from '../../../src/tools/report/explain-lock.ts';
 import { lockCells, lockRows } from '../../../src/tools/report/lock-rows.ts';
@@ -39,17 +42,44 @@ test('during the first lease, status reports that the voters are recovering', as
   expect(JSON.stringify(lines)).not.toContain('query one of them');
 });
 
+const answers = { result: 'answers', detail: 'x' };
+const hangsUp = { result: 'silent', detail: 'Connection lost', cause: 'closed' };
+const timesOut = { result: 'silent', detail: 'no response', cause: 'timeout' };
+const unasked = { result: 'unasked', detail: null };
+
 test.each([
-  { absent: 0, agoMs: 1_000, graceful: true },
-  { absent: 1, agoMs: 1_000, graceful: false },
-  { absent: 1, agoMs: 60_000, graceful: true },
-])('the last response of a departed peer counts as $absent absences: %o', async (row) => {
+  { absent: 0, who: 'has just shut down', probe: answers, shutDownMs: 1_000 },
+  { absent: 0, who: 'hung up as it shut down', probe: hangsUp, shutDownMs: 1_000 },
+  { absent: 0, who: 'has just been listed', probe: unasked },
+  { absent: 0, who: 'is joining', probe: answers, lockedOutMs: 1_000 },
+  { absent: 1, who: 'cannot join', probe: answers, lockedOutMs: 60_000 },
+  { absent: 1, who: 'was lost after its last response', probe: answers, lostMs: 1_000 },
+  { absent: 1, who: 'was lost and is being dialed', probe: unasked, lostMs: 1_000 },
+  { absent: 1, who: 'hung up as it crashed', probe: hangsUp, lostMs: 1_000 },
+  { absent: 1, who: 'hangs up long after a shutdown', probe: hangsUp, shutDownMs: 60_000 },
+  { absent: 1, who: 'times out during a deploy', probe: timesOut, shutDownMs: 1_000 },
+])('an instance that $who counts as $absent absences', async (row) => {
   const { world, observer } = await observedMesh(['a', 'b', 'c']);
   const mesh = await answered(world, observer.report());
   const [voter] = mesh.peers;
   const address = '10.0.0.9:7400';
-  const discovery = { list: [address], addresses: [{ address, result: 'answers', detail: 'x' }] };
-  const departures = [{ at: mesh.at - row.agoMs, peer: 'x', graceful: row.graceful }];
-  const report = { ...voter.report, departures, status: { ...voter.report.status, discovery } };
+  const discovery = { list: [address], addresses: [{ address, ...row.probe }] };
+  const agoMs = row.shutDownMs ?? row.lostMs;
+  const departures = agoMs ? [{ at: mesh.at - agoMs, peer: 'x', graceful: !row.lostMs }] : [];
+  const lockouts = row.lockedOutMs ? [{ peer: 'x', address, ms: row.lockedOutMs }] : [];
+  const status = { ...voter.report.status, discovery };
+  const report = { ...voter.report, departures, lockouts, status };
   expect(countAbsent({ ...mesh, peers: [{ ...voter, report }] })).toBe(row.absent);
+});
+
+test('the CLI and the dashboard count a lock that is kept for a vanished holder', async () => {
+  const { world, observer, m } = await observedMesh(['a', 'b', 'c', 'm']);
+  await world.run(m.acquire('backup'));
+  world.network.crash('m');
+  await world.settle();
+  const { lines } = await answered(world, listLocks(observer, {}));
+  expect(lines[0]).toBe('1 lock is held, and 0 calls are waiting.');
+  expect(JSON.stringify(lines)).toContain('m (unconfirmed)');
+  const [report, locks] = await answered(world, Promise.all([observer.report(), observer.locks()]));
+  expect(describeMesh(report, locks, new History()).held).toBe(1);
 });

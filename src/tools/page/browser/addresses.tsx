@@ -3,7 +3,8 @@
 import type { Discovery } from '../snapshot.ts';
 import { Sign } from './sign.tsx';
 
-const healthOf = { answers: 'good', refuses: 'warning', silent: 'bad' } as const;
+/** A refusal has no sign, because the address of an instance that has stopped refuses too. */
+const healthOf = { answers: 'good', refuses: null, silent: 'bad', unasked: null } as const;
 
 export function Addresses({ text, addresses, unlisted }: Discovery) {
   return (
@@ -21,7 +22,7 @@ export function Addresses({ text, addresses, unlisted }: Discovery) {
             <tr key={address}>
               <th scope="row">{address}</th>
               <td class="state">
-                {result !== 'unasked' && <Sign health={healthOf[result]} />} {result}
+                {healthOf[result] && <Sign health={healthOf[result]} />} {result}
               </td>
               <td class="wide dim">{detail}</td>
             </tr>

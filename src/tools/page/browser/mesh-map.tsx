@@ -46,7 +46,9 @@ export function MeshMap(snapshot: Snapshot) {
         ))}
         {waiting.map((spot) => (
           <g key={spot.id} style={badgeAt(spot)}>
-            <QueuePosition index={waiters.indexOf(spot.id)} />
+            <QueuePosition
+              index={chosen?.waiters.find(({ peer }) => peer === spot.id)?.index ?? 0}
+            />
           </g>
         ))}
         {spotsOf(holders).map((spot, index) => (
@@ -122,11 +124,14 @@ interface Pair {
 }
 
 function Link({ one, other }: Pair) {
-  const isUp =
-    one.links?.includes(other.id) ?? (one.isVoter ? other.links?.includes(one.id) : undefined);
-  if (isUp === undefined || (!isUp && !one.isVoter)) return null;
+  const isDown =
+    one.failedLinks?.includes(other.id) ??
+    (one.isVoter ? other.failedLinks?.includes(one.id) : undefined);
+  if (isDown === undefined || (isDown && !one.isVoter)) return null;
   const kind = one.isVoter ? 'link' : 'link thin';
-  return <path class={isUp ? kind : 'link down'} d={`M${one.x} ${one.y} ${other.x} ${other.y}`} />;
+  return (
+    <path class={isDown ? 'link down' : kind} d={`M${one.x} ${one.y} ${other.x} ${other.y}`} />
+  );
 }
 
 /**

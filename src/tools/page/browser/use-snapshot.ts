@@ -12,6 +12,8 @@ const timeoutMs = 10_000;
 const typingMs = 200;
 /** Polling interval of a hidden tab, which only needs to keep its title up to date. */
 const hiddenRefreshMs = 10_000;
+/** Longer than any name, but short enough for a URL that the server accepts. */
+const searchBytesMax = 1_100;
 
 export interface Latest {
   readonly snapshot: Snapshot | null;
@@ -23,6 +25,8 @@ export function useSnapshot(viewState: ViewState, isPaused: boolean): Latest {
   const [latest, setLatest] = useState<Latest>({ snapshot: null, failure: null });
   const [isHidden, setHidden] = useState(document.hidden);
   const fetchedViewState = useRef(viewState);
+  // The lock that a search has found stays selected, so that its release can be seen.
+  const foundLock = useRef('');
   useEffect(() => {
     document.onvisibilitychange = () => setHidden(document.hidden);
   }, []);
@@ -35,8 +39,10 @@ export function useSnapshot(viewState: ViewState, isPaused: boolean): Latest {
       viewState.job !== fetchedViewState.current.job;
     let timer = setTimeout(refresh, isTyping ? typingMs : 0);
     async function refresh(): Promise<void> {
-      const change = await fetchSnapshot(viewState);
+      const found = viewState === fetchedViewState.current ? foundLock.current : '';
+      const change = await fetchSnapshot({ ...viewState, lock: viewState.lock || found });
       if (!isCurrent) return;
+      foundLock.current = viewState.search === '' ? '' : (change.snapshot?.chosen?.key ?? found);
       fetchedViewState.current = viewState;
       setLatest((old) => ({ ...old, ...change }));
       if (!isPaused) timer = setTimeout(refresh, isHidden ? hiddenRefreshMs : refreshMs);
@@ -52,7 +58,8 @@ export function useSnapshot(viewState: ViewState, isPaused: boolean): Latest {
 }
 
 async function fetchSnapshot(viewState: ViewState): Promise<Partial<Latest>> {
-  const query = new URLSearchParams({ ...viewState });
+  const { search, job = '' } = viewState;
+  const query = new URLSearchParams({ ...viewState, search: shorten(search), job: shorten(job) });
   const url = `${location.origin}${location.pathname}?data&${query}`;
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
@@ -65,4 +72,8 @@ async function fetchSnapshot(viewState: ViewState): Promise<Partial<Latest>> {
   } catch {
     return { failure: 'The connection to the server was lost.' };
   }
+}
+
+function shorten(search: string): string {
+  return new TextDecoder().decode(new TextEncoder().encode(search).subarray(0, searchBytesMax));
 }
