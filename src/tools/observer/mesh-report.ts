@@ -29,8 +29,9 @@ export async function reportMesh(client: QueryClient, probe: boolean): Promise<M
   const addresses = new Map(links.map((link) => [link.peer, link.url ?? link.address]));
   const ids = new Set([...mesh.voters, ...[...asked, ...addresses.keys()].sort()]);
   // A member that shut down while the others were responding is gone, not unresponsive.
-  for (const { graceful, peer: id } of journal.departures) {
-    if (graceful && !mesh.voters.includes(peerId(id))) ids.delete(id);
+  for (const { at, graceful, peer: id } of journal.departures) {
+    const isBack = links.some((it) => it.peer === id && it.state === 'up' && it.since > at);
+    if (graceful && !isBack && !mesh.voters.includes(peerId(id))) ids.delete(id);
   }
   const linked = new Set(members);
   const peers = [...ids].map((id): PeerEntry => {

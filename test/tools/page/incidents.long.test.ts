@@ -116,6 +116,16 @@ test.each(['a', 'b'])('a new member that cannot reach %s is a fault only later',
   expect(await looksWell()).toBe(false);
 });
 
+test('a member that shuts down and returns is a fault if it cannot reach a voter', async () => {
+  const { look, m, startMember, world } = await startMesh();
+  await world.run(m.close());
+  await world.advance(1_000);
+  world.network.silence('m', 'a');
+  await startMember('m');
+  await world.advance(5_000);
+  expect(await look()).toMatchObject({ members: [{ id: 'm', health: 'bad' }] });
+});
+
 test('one voter that reports departures is enough to show a crash', async () => {
   const { look, world } = await startMesh();
   world.network.crash('m');
