@@ -23,6 +23,9 @@ export interface DiscoveryView extends Omit<WaitContext, 'list' | 'unanswered'> 
  */
 const outdatedMs = 10_000;
 
+/** How long the address of a peer that has shut down may accept connections and then close them. */
+const exitMs = 10_000;
+
 export function describeDiscovery(discovery: Discovery, view: DiscoveryView): DiscoveryStatus {
   const { address, lookUpResult, contacts } = discovery;
   const stopped = new Set(lookUpResult.podFacts?.stopped);
@@ -69,7 +72,9 @@ function describeAddress(contact: Contact, wait: Wait | null, view: DiscoveryVie
     : (view.peers.get(address) ?? report?.id);
   if (known !== undefined) return { address, result: 'answers', detail: known };
   const isOutdated = view.nowMs - contact.askedAt > outdatedMs;
-  const own = isOutdated ? null : result;
+  const hangsUp = result?.kind === 'silent' && result.cause === 'closed';
+  const mayBeExiting = hangsUp && view.hasQuorum && contact.askedAt - result.since < exitMs;
+  const own = isOutdated || mayBeExiting ? null : result;
   // If this peer follows the bootstrapping peer, it queries only that peer, and learns the blocking
   // address from that peer's report.
   const reported = wait?.code === 'silent-address' && wait.address === address ? wait : null;

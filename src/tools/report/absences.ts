@@ -4,7 +4,7 @@
  */
 
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
-import type { DepartureReport, MeshReport } from '../observer/report.ts';
+import type { MeshReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
 import { isUnresponsive, reportingPeers } from './findings-model.ts';
 
@@ -19,17 +19,8 @@ export function unresponsiveAddresses(report: MeshReport): readonly AddressStatu
   const known = addressesOfPeers(report);
   const unresponsive = votersOf(report)
     .flatMap(listedBy)
-    .filter((each) => each.result === 'silent' && !isFromShutdown(each, report))
-    .filter(({ address }) => !known.has(address));
+    .filter(({ address, result }) => result === 'silent' && !known.has(address));
   return [...new Map(unresponsive.map((each) => [each.address, each])).values()];
-}
-
-/**
- * Returns whether a shutdown explains a failed query. A peer that is exiting accepts connections
- * and then closes them, whereas a frozen one lets them time out.
- */
-export function isFromShutdown({ cause }: AddressStatus, report: MeshReport): boolean {
-  return cause === 'closed' && recentDepartures(report).some(({ graceful }) => graceful);
 }
 
 /**
@@ -39,16 +30,15 @@ export function isFromShutdown({ cause }: AddressStatus, report: MeshReport): bo
 export function countAbsent(report: MeshReport): number {
   const [voter] = votersOf(report);
   if (voter === undefined) return 0;
-  const lost = recentDepartures(report).flatMap(({ graceful, peer }) => (graceful ? [] : peer));
+  const lost = recentlyLost(report);
   const lockedOut = reportingPeers(report)
     .flatMap((peer) => peer.report.lockouts ?? [])
     .flatMap(({ ms, peer }) => (ms < joinMs ? [] : peer));
-  return listedBy(voter).filter((status) => {
-    if (status.result === 'silent') return !isFromShutdown(status, report);
-    if (status.result === 'refuses') return false;
+  return listedBy(voter).filter(({ detail, result }) => {
     // A dial takes seconds to show that the address of a lost peer is unresponsive.
-    if (status.result === 'unasked') return lost.length > 0;
-    const id = status.detail ?? '';
+    if (result === 'unasked') return lost.length > 0;
+    if (result !== 'answers') return result === 'silent';
+    const id = detail ?? '';
     if (isUnresponsive(id, report)) return true;
     return !voter.members.includes(id) && (lost.includes(id) || lockedOut.includes(id));
   }).length;
@@ -62,11 +52,14 @@ export function isJoining(member: string, report: MeshReport): boolean {
     .every(({ since, state }) => state === 'up' && report.at - since < joinMs);
 }
 
-/** Returns the departures that the latest results for the addresses may not reflect yet. */
-function recentDepartures(report: MeshReport): DepartureReport[] {
-  return reportingPeers(report)
+/** Returns the lost peers that the latest results for the addresses may not reflect yet. */
+function recentlyLost(report: MeshReport): string[] {
+  const departures = reportingPeers(report)
     .flatMap((peer) => peer.report.departures ?? [])
     .filter(({ at }) => report.at - at < staleResponseMs);
+  // A process that exits right after close() may reset some of its connections.
+  const closed = departures.flatMap(({ graceful, peer }) => (graceful ? peer : []));
+  return departures.flatMap(({ peer }) => (closed.includes(peer) ? [] : peer));
 }
 
 /** Returns the addresses of all peers in the report, including peers that did not respond. */

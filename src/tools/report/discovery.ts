@@ -4,7 +4,7 @@ import { printable } from '../../peer/api/printable.ts';
 import type { AddressStatus } from '../../peer/api/status.ts';
 import { describeMs } from '../../peer/api/words.ts';
 import type { MeshReport } from '../observer/report.ts';
-import { isFromShutdown, unresponsiveAddresses } from './absences.ts';
+import { unresponsiveAddresses } from './absences.ts';
 import { askedStatus } from './findings-model.ts';
 import { formatCount, formatTime } from './text.ts';
 
@@ -38,9 +38,8 @@ export function addressRows(report: MeshReport): AddressRow[] {
   const ids = new Map(
     report.peers.map((peer) => [peer.report?.status.discovery?.address, peer.id]),
   );
-  const own = askedStatus(report)?.discovery?.addresses ?? [];
   const all = [
-    ...own.filter((each) => !isFromShutdown(each, report)),
+    ...(askedStatus(report)?.discovery?.addresses ?? []),
     ...unresponsiveAddresses(report),
   ];
   return [...new Map(all.map((each) => [each.address, each])).values()]

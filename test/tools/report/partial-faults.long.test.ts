@@ -211,6 +211,23 @@ test('an unreachable host is reported before and after the only voter crashes', 
   );
 });
 
+test('an address that keeps hanging up is reported, although other peers shut down', async () => {
+  const service = new ObservedService();
+  const [a, , c] = await service.form('a', 'b', 'c');
+  await service.world.run(c.close());
+  await service.world.network.join('c').listen((connection) => connection.destroy('Gone'));
+  await service.world.advance(5_000);
+  expect(await service.finds(a)).toEqual([]);
+  for (const machine of 'def') {
+    const script = await service.start(machine);
+    service.listed.delete(machine);
+    await service.world.run(script.ready());
+    await service.world.run(script.close());
+    await service.world.advance(5_000);
+  }
+  expect(await service.finds(a)).toEqual(['! silent-address']);
+});
+
 test('a rolling restart causes no finding', async () => {
   const service = new ObservedService();
   const peers: MeshPeer[] = [...(await service.form('a', 'b', 'c'))];

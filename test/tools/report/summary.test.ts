@@ -43,20 +43,17 @@ test('during the first lease, status reports that the voters are recovering', as
 });
 
 const answers = { result: 'answers', detail: 'x' };
-const hangsUp = { result: 'silent', detail: 'Connection lost', cause: 'closed' };
 const timesOut = { result: 'silent', detail: 'no response', cause: 'timeout' };
 const unasked = { result: 'unasked', detail: null };
 
 test.each([
   { absent: 0, who: 'has just shut down', probe: answers, shutDownMs: 1_000 },
-  { absent: 0, who: 'hung up as it shut down', probe: hangsUp, shutDownMs: 1_000 },
+  { absent: 0, who: 'reset a link as it shut down', probe: answers, shutDownMs: 900, lostMs: 800 },
   { absent: 0, who: 'has just been listed', probe: unasked },
   { absent: 0, who: 'is joining', probe: answers, lockedOutMs: 1_000 },
   { absent: 1, who: 'cannot join', probe: answers, lockedOutMs: 60_000 },
   { absent: 1, who: 'was lost after its last response', probe: answers, lostMs: 1_000 },
   { absent: 1, who: 'was lost and is being dialed', probe: unasked, lostMs: 1_000 },
-  { absent: 1, who: 'hung up as it crashed', probe: hangsUp, lostMs: 1_000 },
-  { absent: 1, who: 'hangs up long after a shutdown', probe: hangsUp, shutDownMs: 60_000 },
   { absent: 1, who: 'times out during a deploy', probe: timesOut, shutDownMs: 1_000 },
 ])('an instance that $who counts as $absent absences', async (row) => {
   const { world, observer } = await observedMesh(['a', 'b', 'c']);
@@ -64,8 +61,10 @@ test.each([
   const [voter] = mesh.peers;
   const address = '10.0.0.9:7400';
   const discovery = { list: [address], addresses: [{ address, ...row.probe }] };
-  const agoMs = row.shutDownMs ?? row.lostMs;
-  const departures = agoMs ? [{ at: mesh.at - agoMs, peer: 'x', graceful: !row.lostMs }] : [];
+  const departure = (agoMs: number | undefined, graceful: boolean) => {
+    return agoMs ? [{ at: mesh.at - agoMs, peer: 'x', graceful }] : [];
+  };
+  const departures = [...departure(row.shutDownMs, true), ...departure(row.lostMs, false)];
   const lockouts = row.lockedOutMs ? [{ peer: 'x', address, ms: row.lockedOutMs }] : [];
   const status = { ...voter.report.status, discovery };
   const report = { ...voter.report, departures, lockouts, status };
