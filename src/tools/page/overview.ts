@@ -2,7 +2,7 @@
 
 import { printable } from '../../peer/api/printable.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
-import { isJoining } from '../report/absences.ts';
+import { isFirstDial, isJoining } from '../report/absences.ts';
 import { addressRows, describeDiscovery } from '../report/discovery.ts';
 import { findingsOf } from '../report/findings.ts';
 import { isBlocking, lockRows } from '../report/lock-rows.ts';
@@ -47,7 +47,7 @@ export function describeMesh(report: MeshReport, locks: LocksReport, history: Hi
       : null,
     ...loadOf(report, locks),
     rates: history.rates,
-    voters: voterRows(report).map(describeVoter),
+    voters: voterRows(report).map((voter) => describeVoter(voter, report)),
     members: report.peers
       .filter(({ role }) => role === 'member')
       .map((member) => describeMember(member, report)),
@@ -76,26 +76,27 @@ function discoveryOf(report: MeshReport): Discovery | null {
   return text === null ? null : { text, addresses, unlisted: rows.length - addresses.length };
 }
 
-function describePeer({ id, report, roundTripMs }: PeerEntry): Omit<MapPeer, 'health'> {
-  const failed = report?.links.filter(({ state }) => state !== 'up');
+function describePeer(peer: PeerEntry, mesh: MeshReport): Omit<MapPeer, 'health'> {
+  const { id, report, roundTripMs } = peer;
+  const failed = report?.links.filter((link) => link.state !== 'up' && !isFirstDial(link, mesh));
   return {
     id: printable(id),
     roundTripMs,
-    failedLinks: failed?.map(({ peer }) => printable(peer)) ?? null,
+    failedLinks: failed?.map((link) => printable(link.peer)) ?? null,
   };
 }
 
 function describeMember(member: PeerEntry, report: MeshReport): MapPeer {
   const { id, missing } = member;
   const isLost = missing === 'silent' || (missing === 'unreachable' && !isJoining(id, report));
-  return { ...describePeer(member), health: isLost ? 'bad' : 'good' };
+  return { ...describePeer(member, report), health: isLost ? 'bad' : 'good' };
 }
 
-function describeVoter(voter: VoterRow): Voter {
+function describeVoter(voter: VoterRow, mesh: MeshReport): Voter {
   const { address, report, since, state } = voter;
   const trouble = state === 'recovers' ? 'warning' : 'bad';
   return {
-    ...describePeer(voter),
+    ...describePeer(voter, mesh),
     health: state === 'votes' ? 'good' : trouble,
     state,
     since,

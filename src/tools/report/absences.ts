@@ -4,7 +4,7 @@
  */
 
 import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
-import type { MeshReport } from '../observer/report.ts';
+import type { LinkReport, MeshReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
 import { isUnresponsive, reportingPeers } from './findings-model.ts';
 
@@ -50,6 +50,11 @@ export function isJoining(member: string, report: MeshReport): boolean {
     .flatMap((peer) => peer.report.links)
     .filter(({ peer }) => peer === member)
     .every(({ since, state }) => state === 'up' && report.at - since < joinMs);
+}
+
+/** Returns whether a link has neither connected nor failed yet, as when a peer has just joined. */
+export function isFirstDial({ code, since }: LinkReport, report: MeshReport): boolean {
+  return code === 'connecting' && report.at - since < joinMs;
 }
 
 /** Returns the lost peers that the latest results for the addresses may not reflect yet. */

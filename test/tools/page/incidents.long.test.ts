@@ -116,6 +116,24 @@ test.each(['a', 'b'])('a new member that cannot reach %s is a fault only later',
   expect(await looksWell()).toBe(false);
 });
 
+test.each([
+  [100, false],
+  [5_000, true],
+])("after %i ms, a new voter's first dial is a fault: %s", async (ms, isFault) => {
+  const { look } = await startMesh();
+  const { faults, voters } = await look((report) => {
+    const { links } = report.peers.find(({ id }) => id === 'b').report;
+    const dial = { state: 'connecting', code: 'connecting', since: report.at - ms };
+    Object.assign(
+      links.find(({ peer }) => peer === 'c'),
+      dial,
+    );
+    return report;
+  });
+  expect(faults).toHaveLength(isFault ? 1 : 0);
+  expect(voters.flatMap(({ failedLinks }) => failedLinks)).toEqual(isFault ? ['c'] : []);
+});
+
 test('a member that shuts down and returns is a fault if it cannot reach a voter', async () => {
   const { look, m, startMember, world } = await startMesh();
   await world.run(m.close());
