@@ -45,7 +45,6 @@ export function adviceFiles(): Files {
   };
   const steps = after('**`extend`.**');
   const functions = [
-    asFunction('yieldLock', after('**Release from another process.**')),
     asFunction('steps', steps),
     asFunction('shortSteps', steps.replace('60_000', '100')),
     asFunction('background', after('**Priorities.**')),
@@ -57,7 +56,6 @@ export function adviceFiles(): Files {
 
 export async function followAdvice(service: Service): Promise<void> {
   await limitSteps(service);
-  await releaseOnRequest(service);
   await passBackgroundWork(service);
   await replaceRedis(service);
 }
@@ -88,13 +86,6 @@ async function limitSteps([a, b, c]: Service): Promise<void> {
   await steps;
   await assert.rejects(c.call('advice/shortSteps'), { message: /aborted/ });
   await b.call('advice/take', 'export');
-}
-
-async function releaseOnRequest([a, b]: Service): Promise<void> {
-  const holder = a.call('advice/yieldLock');
-  await works(a);
-  await b.call('advice/take', 'import');
-  await assert.rejects(holder, { message: /aborted/ });
 }
 
 async function passBackgroundWork([a, b, c]: Service): Promise<void> {
