@@ -3,7 +3,7 @@
  * report them, because a member with a quorum does not query any addresses.
  */
 
-import type { AddressStatus, PeerStatus } from '../../peer/api/status.ts';
+import type { AddressStatus, PeerStatus, VoterStatus } from '../../peer/api/status.ts';
 import type { LinkReport, MeshReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
 import { isUnresponsive, reportingPeers } from './findings-model.ts';
@@ -55,6 +55,19 @@ export function isJoining(member: string, report: MeshReport): boolean {
 /** Returns whether a link has neither connected nor failed yet, as when a peer has just joined. */
 export function isFirstDial({ code, since }: LinkReport, report: MeshReport): boolean {
   return code === 'connecting' && report.at - since < joinMs;
+}
+
+/**
+ * Returns whether a voter already votes for some peer, while the queried peer is still making its
+ * first connection to it. An instance can get its vote a moment before that.
+ */
+export function isNewVoter({ id, since }: VoterStatus, report: MeshReport): boolean {
+  const peers = reportingPeers(report);
+  const links = peers.find((peer) => peer.id === report.from)?.report.links;
+  const code = links?.find(({ peer }) => peer === id)?.code ?? 'connecting';
+  const views = peers.flatMap((peer) => peer.report.status.voters);
+  const isVoting = views.some((voter) => voter.id === id && voter.state === 'voting');
+  return isVoting && code === 'connecting' && report.at - since < joinMs;
 }
 
 /** Returns the lost peers that the latest results for the addresses may not reflect yet. */

@@ -4,7 +4,7 @@ import { describeConfiguration } from '../../peer/api/configuration-text.ts';
 import { printable, printableName } from '../../peer/api/printable.ts';
 import { describeList, describeMs } from '../../peer/api/words.ts';
 import type { LocksReport, MeshReport, PeerEntry } from '../observer/report.ts';
-import { countAbsent } from './absences.ts';
+import { countAbsent, isNewVoter } from './absences.ts';
 import { askedStatus, reportingPeers, usesDiscovery } from './findings-model.ts';
 import type { Line } from './line.ts';
 import { formatLongestWait, isBlocking, lockRows } from './lock-rows.ts';
@@ -30,12 +30,15 @@ export interface Verdict extends Line {
 const refusals = ['secret', 'version', 'mesh', 'duplicate', 'stale-incarnation', 'clock-ahead'];
 
 /** Returns the voters and their states, as seen by the queried peer. */
-export function voterRows({ peers, from }: MeshReport): VoterRow[] {
+export function voterRows(report: MeshReport): VoterRow[] {
+  const { peers, from } = report;
   const asked = peers.find(({ id }) => id === from)?.report;
   const voters = peers.filter(({ role }) => role === 'voter');
   return voters.map((peer) => {
     const seen = asked?.status.voters.find(({ id }) => id === peer.id);
     const row = { ...peer, since: seen?.since ?? null, reason: seen?.reason ?? null };
+    if (seen?.state === 'unreachable' && isNewVoter(seen, report))
+      return { ...row, state: 'votes', reason: null };
     if (seen === undefined || seen.state === 'unreachable') {
       const code = asked?.links.find((link) => link.peer === peer.id)?.code;
       return { ...row, state: refusals.includes(code ?? '') ? 'refused' : 'unreachable' };

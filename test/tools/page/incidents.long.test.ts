@@ -134,6 +134,30 @@ test.each([
   expect(voters.flatMap(({ failedLinks }) => failedLinks)).toEqual(isFault ? ['c'] : []);
 });
 
+test.each([
+  { code: null, ms: 100, others: 'voting', shown: 'votes' },
+  { code: 'connecting', ms: 100, others: 'voting', shown: 'votes' },
+  { code: 'connecting', ms: 5_000, others: 'voting', shown: 'unreachable' },
+  { code: 'connecting', ms: 100, others: 'unreachable', shown: 'unreachable' },
+  { code: 'closed', ms: 100, others: 'voting', shown: 'unreachable' },
+])('a new voter that is not linked yet: %o', async ({ code, ms, others, shown }) => {
+  const { look } = await startMesh();
+  const { voters } = await look((report) => {
+    const since = report.at - ms;
+    for (const { id, report: own } of report.peers) {
+      const state = id === report.from ? 'unreachable' : others;
+      Object.assign(own.status.voters[2], { since, state });
+      if (id === report.from)
+        Object.assign(
+          own.links.find(({ peer }) => peer === 'c'),
+          { code },
+        );
+    }
+    return report;
+  });
+  expect(voters[2]).toMatchObject({ id: 'c', state: shown });
+});
+
 test('a member that shuts down and returns is a fault if it cannot reach a voter', async () => {
   const { look, m, startMember, world } = await startMesh();
   await world.run(m.close());
