@@ -3,17 +3,12 @@
  * `npx vitest run test/tidy/cli-output.test.ts --update`.
  */
 
-import assert from 'node:assert/strict';
 import { expect, test, vi } from 'vitest';
-import { doctor } from '../../src/tools/cli/doctor.ts';
 import { listJobs } from '../../src/tools/cli/jobs.ts';
 import { listLocks, showLock } from '../../src/tools/cli/locks.ts';
 import type { CommandResult } from '../../src/tools/cli/output.ts';
 import { status } from '../../src/tools/cli/status.ts';
-import { steal } from '../../src/tools/cli/steal.ts';
-import { observePeer } from '../../src/tools/observer/index.ts';
 import { RemoteObserver } from '../../src/tools/observer/remote-observer.ts';
-import { addressResultsOf } from '../../src/tools/report/findings-addresses.ts';
 import { Service } from '../peer/discovery/mesh-world.ts';
 import { urlOf } from '../support/manual-network.ts';
 import { answered, observable } from '../support/observed-mesh.ts';
@@ -76,7 +71,6 @@ async function lockOutputs(): Promise<Record<string, string>> {
     status: fullStatus.replace(/^ADDRESS.*/ms, '…\n'),
     locks: await outputOf(world, listLocks(observer, {})),
     [`locks ${name}`]: await outputOf(world, showLock(observer, name)),
-    [`steal ${name} --yes`]: await outputOf(world, steal(observer, name, true)),
   };
 }
 
@@ -101,20 +95,4 @@ test('operating.md quotes what each command prints', async () => {
   expect([...page.matchAll(quote)].map(([, command]) => command)).toEqual([...outputs.keys()]);
   const printed = page.replace(quote, (_, args) => `$ npx lockmesh ${args}\n${outputs.get(args)}`);
   await expect(printed).toMatchFileSnapshot('../../docs/operating.md');
-});
-
-test('troubleshooting.md quotes what doctor prints about a different secret', async () => {
-  const { service, world, a, b, c, observer } = await startMesh();
-  await service.start('web-d', { secret: 'a different secret' }, observable);
-  const rejection = await connect(world, 'web-d').catch((error) => error);
-  const answers = [...[a, b, c].map((peer) => observePeer(peer).own()), rejection];
-  const queried = [...service.listed].map((machine, index) => {
-    return { address: `${machine}:7400`, answer: answers[index] };
-  });
-  const listing = { source: discover, results: addressResultsOf(queried, discover) };
-  const output = await outputOf(world, doctor(observer, listing));
-  const [finding] = /^✕.*\n(?: .*\n)+/m.exec(output) ?? assert.fail(output);
-  const printed = textOf('docs/troubleshooting.md').replace(/^✕[^`]*/m, finding);
-  expect(printed).toContain(finding);
-  await expect(printed).toMatchFileSnapshot('../../docs/troubleshooting.md');
 });

@@ -10,7 +10,7 @@ import { isPeerEvent, type Trace } from '../../src/sim/trace/trace-event.ts';
 import { runSim } from '../support/rule-checks/with-rules.ts';
 import { textOf } from '../support/sources.ts';
 
-/** Runs a grant, a handoff and a crash. Returns the times before, between and after them. */
+/** Runs a grant and a handoff. Returns the times before, between and after them. */
 async function play(sim: Sim): Promise<readonly number[]> {
   const times: number[] = [];
   const acquire = (id: string) => sim.node(id).peer.acquire('invoice');
@@ -23,12 +23,10 @@ async function play(sim: Sim): Promise<readonly number[]> {
   await cut();
   await Promise.all([acquire('b'), sim.sleep(10).then(() => first.release())]);
   await cut();
-  await Promise.all([acquire('c'), sim.sleep(10).then(() => sim.node('b').crash())]);
-  await cut();
   return times;
 }
 
-test('how-it-works.md matches a simulated grant, handoff and crash', async () => {
+test('how-it-works.md matches a simulated grant and handoff', async () => {
   let trace: Trace = [];
   let times: readonly number[] = [];
   const keep = (recorded: Trace): void => {

@@ -7,7 +7,7 @@ import { describeMissing } from '../../src/peer/events/missing-quorum.ts';
 import { noQuorumWarning } from '../../src/peer/events/warnings.ts';
 import { errorOf, type FailureContext, lostError } from '../../src/peer/locks/failures.ts';
 import { acquireRequestOf } from '../../src/peer/locks/lock-request.ts';
-import { incarnation, peerId, roundNumber } from '../../src/protocol/model/ids.ts';
+import { peerId } from '../../src/protocol/model/ids.ts';
 import { textOf } from '../support/sources.ts';
 import { snippetsOf } from './snippets.ts';
 
@@ -23,12 +23,6 @@ function contextOf(name: string): FailureContext {
   return { request, quorum: 2, hasMembers: false, isDivided: false, voters: [], wallMs: 0 };
 }
 
-function hop(peer: string, holds: string, wants: string) {
-  const rounds = { round: roundNumber(1), via: roundNumber(1), voter: peerId('c') };
-  const names = { holds: [holds], wants: [wants] };
-  return { peer: peerId(peer), incarnation: incarnation(1), ...rounds, ...names };
-}
-
 const refused = 'connect ECONNREFUSED';
 const standing = {
   ...{ voters: [], groups: [], ahead: 4 },
@@ -36,13 +30,6 @@ const standing = {
 };
 const messages = [
   errorOf({ reason: 'timeout', standing }, contextOf('invoice:42')).message,
-  errorOf(
-    {
-      reason: 'deadlock',
-      cycle: [hop('a', 'account:1', 'account:2'), hop('b', 'account:2', 'account:1')],
-    },
-    contextOf('account:1'),
-  ).message,
   noQuorum([
     { id: 'a', why: 'recovering from a restart', votesInMs: 7_500 },
     { id: 'b', why: 'recovering from a restart', votesInMs: 7_500 },

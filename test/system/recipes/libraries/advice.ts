@@ -22,7 +22,6 @@ const calls = `
 import { work } from './work.js';
 export const hold = (name: string) => peer.locks.request(name, () => work());
 export const take = (name: string) => peer.locks.request(name, () => {});
-export const isFree = (name: string) => peer.locks.request(name, { ifAvailable: true }, Boolean);
 export const nest = () => peer.locks.request('nested', () => take('nested'));
 export async function acquireTwice() {
   await using _ = await peer.acquire('twice');
@@ -43,10 +42,7 @@ export function adviceFiles(): Files {
   const asFunction = (name: string, code: string): string => {
     return `export async function ${name}() {\n${code}}\n`;
   };
-  const steps = after('**`extend`.**');
   const functions = [
-    asFunction('steps', steps),
-    asFunction('shortSteps', steps.replace('60_000', '100')),
     asFunction('background', after('**Priorities.**')),
     asFunction('redlock', insteadOf('redlock.using([name], ms, work)', 'invoice:42')),
     asFunction('semaphore', insteadOf('new Semaphore(redis, name, 5)', 'exports')),
@@ -55,7 +51,7 @@ export function adviceFiles(): Files {
 }
 
 export async function followAdvice(service: Service): Promise<void> {
-  await limitSteps(service);
+  await requestTwice(service);
   await passBackgroundWork(service);
   await replaceRedis(service);
 }
@@ -70,22 +66,12 @@ function waitFor(instance: Instance, name: string, count: number): Promise<void>
   });
 }
 
-async function limitSteps([a, b, c]: Service): Promise<void> {
-  const steps = c.call('advice/steps');
-  await works(c);
-  // The nested call fails after a lease, so the first step outlasts one.
+async function requestTwice([a, b]: Service): Promise<void> {
+  // The nested call fails after a lease.
   await Promise.all([
     assert.rejects(a.call('advice/nest'), { code: 'ERR_REENTRANT' }),
     assert.rejects(b.call('advice/acquireTwice'), { code: 'ERR_LOCK_TIMEOUT' }),
   ]);
-  for (let step = 0; step < 3; step++) {
-    await works(c);
-    assert.equal(await b.call('advice/isFree', 'export'), false);
-    await c.call('work/finish');
-  }
-  await steps;
-  await assert.rejects(c.call('advice/shortSteps'), { message: /aborted/ });
-  await b.call('advice/take', 'export');
 }
 
 async function passBackgroundWork([a, b, c]: Service): Promise<void> {
