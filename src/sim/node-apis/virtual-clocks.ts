@@ -11,6 +11,9 @@ import {
   unguarded,
 } from './patch.ts';
 
+/** Saved on import, because a test may mock the constructor, as when it sets a time zone. */
+const formatterPrototype: Partial<Intl.DateTimeFormat> | undefined = Intl.DateTimeFormat.prototype;
+
 export function patchClocks(): Patch[] {
   const date = guardDate(Date);
   const now = simulated(performance.now, (clock) => clock.monotonic());
@@ -50,10 +53,11 @@ const temporalReadings: Record<string, (now: Temporal.ZonedDateTime) => object> 
 };
 
 function patchTemporalNow(): Patch[] {
-  // Some builds of Node have no Temporal.
-  if (typeof Temporal === 'undefined') return [];
-  const { Instant, Now } = Temporal;
-  return Object.entries(temporalReadings).map(([method, read]) => {
+  // Some builds of Node have no Temporal, and a test's mock may have only a part of it.
+  const { Instant, Now }: Partial<typeof Temporal> = globalThis.Temporal ?? {};
+  if (Instant === undefined || Now === undefined) return [];
+  return Object.entries(temporalReadings).flatMap(([method, read]) => {
+    if (!Reflect.has(Now, method)) return [];
     const guard = simulated(Reflect.get(Now, method), (clock, given = Now.timeZoneId()) => {
       const zone = method === 'instant' ? 'UTC' : (given as Temporal.TimeZoneLike);
       return read(Instant.fromEpochMilliseconds(Math.floor(clock.wall())).toZonedDateTimeISO(zone));
@@ -64,7 +68,7 @@ function patchTemporalNow(): Patch[] {
 
 /** Without an argument, a formatter reads the clock. Its `format` getter returns a function. */
 function patchDateTimeFormat(): Patch[] {
-  const { prototype } = Intl.DateTimeFormat;
+  if (formatterPrototype?.formatToParts === undefined) return [];
   const withNow = (format: Callable): Callable =>
     guardWith(format, {
       apply: (target, self, [date = currentRun()?.clock?.wall()]) =>
@@ -73,8 +77,8 @@ function patchDateTimeFormat(): Patch[] {
   const guardGetter = (get: Callable): Callable =>
     guardWith(get, { apply: (target, self) => withNow(target.call(self) as Callable) });
   return [
-    patch(prototype, 'formatToParts', withNow(prototype.formatToParts)),
-    ...patchGetter(prototype, 'format', guardGetter),
+    patch(formatterPrototype, 'formatToParts', withNow(formatterPrototype.formatToParts)),
+    ...patchGetter(formatterPrototype, 'format', guardGetter),
   ];
 }
 

@@ -90,6 +90,34 @@ describe('the simulated clock', () => {
     expect(execFileSync(process.execPath, args, options)).toBe('undefined 2026\n');
   });
 
+  test('is read through partial mocks of Intl and Temporal', async () => {
+    const { DateTimeFormat } = Intl;
+    const { Instant } = Temporal;
+    const mock = vi.spyOn(Intl, 'DateTimeFormat');
+    onTestFinished(() => {
+      mock.mockRestore();
+      vi.unstubAllGlobals();
+    });
+    mock.mockImplementation(() => new DateTimeFormat('en-CA', { timeZone: 'Pacific/Honolulu' }));
+    vi.stubGlobal('Temporal', { Instant, Now: { instant() {}, timeZoneId: () => 'Europe/Paris' } });
+    await runSim({ seeds: 1, nodes: 1 }, () => {
+      expect(Intl.DateTimeFormat().format()).toBe('2025-12-31');
+      expect(Temporal.Now.instant().epochMilliseconds).toBe(Date.now());
+      expect(Temporal.Now.timeZoneId()).toBe('Europe/Paris');
+    });
+  });
+
+  test('works if Intl and Temporal were replaced before the simulator was imported', () => {
+    const program = `
+      Intl.DateTimeFormat = () => ({ resolvedOptions: () => ({ timeZone: 'Europe/Paris' }) });
+      globalThis.Temporal = { Now: { instant: () => 'mocked' } };
+      const { runSim } = await import('./test/support/rule-checks/with-rules.ts');
+      await runSim({ seeds: 1 }, () => console.log(Temporal.Now.instant()));`;
+    const args = ['--input-type=module', '--eval', program];
+    const options = { cwd: root, encoding: 'utf8', env: { NO_COLOR: '1' } };
+    expect(execFileSync(process.execPath, args, options)).toBe('mocked\n');
+  });
+
   test('has a timeOrigin that follows a jump only after a restart', async () => {
     const real = performance.timeOrigin;
     const lags: number[] = [];
