@@ -18,12 +18,8 @@ export class Menu {
     this.#items = items;
   }
 
-  /**
-   * Draws a menu. Each variant is omitted from about half of all runs.
-   *
-   * @param allowed the kinds that the menu may contain, or `null` for all kinds
-   */
-  static drawn(random: Stream, allowed: ReadonlySet<FaultKind> | null): Menu {
+  /** Draws a menu of the allowed kinds. Each variant is omitted from about half of all runs. */
+  static drawn(random: Stream, allowed: ReadonlySet<FaultKind>): Menu {
     // Peers reliably refuse a duplicate id only if no fault partitions the mesh (section 1).
     const isNonPartitioning = random.chance(0.06);
     const items = faultCatalogue.map((variant): Weighted<FaultVariant> => {
@@ -31,7 +27,7 @@ export class Menu {
       const isLeftOut = isNonPartitioning
         ? !nonPartitioningKinds.has(variant.kind)
         : variant.kind === 'duplicate';
-      return [isLeftOut || allowed?.has(variant.kind) === false ? 0 : weight, variant];
+      return [isLeftOut || !allowed.has(variant.kind) ? 0 : weight, variant];
     });
     return new Menu(items.filter(([weight]) => weight > 0));
   }

@@ -7,9 +7,6 @@
 export type Effect =
   | 'clocks jumped'
   | 'connections half-open'
-  | 'connections lost'
-  | 'dials refused'
-  | 'dials swallowed'
   | 'duplicates refused'
   | 'messages corrupted'
   | 'messages held'

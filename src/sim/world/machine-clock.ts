@@ -92,7 +92,7 @@ export class MachineClock {
   }
 }
 
-/** The maximum clock errors of a preset, in either direction. */
+/** The maximum clock errors, in either direction. */
 export interface ClockSpread {
   /** Maximum wall clock offset, in milliseconds. */
   readonly offsetMs: number;
@@ -100,14 +100,8 @@ export interface ClockSpread {
   readonly driftPpm: number;
 }
 
-/** Presets for the clocks at the start of a run. */
-export const clockPresets: Readonly<
-  Record<'exact' | 'NTP ±50 ms' | 'drift ±500 ppm', ClockSpread>
-> = Object.freeze({
-  exact: { offsetMs: 0, driftPpm: 0 },
-  'NTP ±50 ms': { offsetMs: 50, driftPpm: 20 },
-  'drift ±500 ppm': { offsetMs: 0, driftPpm: 500 },
-});
+/** The errors of clocks that NTP keeps in sync. */
+export const ntpSpread: ClockSpread = { offsetMs: 50, driftPpm: 20 };
 
 /**
  * Maximum drift of one clock. If one clock is fast and another is slow by this amount, their rates

@@ -207,21 +207,15 @@ export class Network {
       this.#setup.kernel.after(delayUs, { kind: 'accept', actor: null, detail: url, run });
     };
     whenAwake(from, () => dial.there.whenOpen({ kind: 'dial', wire }, send));
-    if (dial.there.isHeld) this.#setup.effects.count('dials swallowed');
     return end;
   }
 
   /** Handles a dial that has reached the target machine. */
   #arrive({ from, url, there, back }: Dial, end: End, wire: Wire): void {
-    const { kernel, effects } = this.#setup;
-    if (end.isGone) return;
-    if (this.#poweredOff.has(there.to)) {
-      effects.count('dials swallowed');
-      return;
-    }
+    const { kernel } = this.#setup;
+    if (end.isGone || this.#poweredOff.has(there.to)) return;
     const listening = this.#listeners.get(url);
     if (listening === undefined || there.refusesDials) {
-      if (there.refusesDials) effects.count('dials refused');
       back.whenOpen({ kind: 'answer', wire }, () => {
         end.break(`connect ECONNREFUSED ${url}`, back.delayUs(back.next()), 'connection-refused');
       });

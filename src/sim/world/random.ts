@@ -18,18 +18,8 @@ export function draw(key: number, index: number): number {
   return (h ^ (h >>> 15)) >>> 0;
 }
 
-/**
- * Derives a stream's key from a seed and a label.
- *
- * @throws `TypeError` if the seed is not an integer from 0 to 2^53 − 1
- */
+/** Derives a stream's key from a label and a seed, which is an integer from 0 to 2^53 − 1. */
 export function keyOf(seed: number, label: string): number {
-  if (!Number.isSafeInteger(seed) || seed < 0) {
-    const wanted = 'an integer from 0 to 2^53 - 1';
-    throw new TypeError(
-      `Cannot generate random values: the seed must be ${wanted}, received ${seed}`,
-    );
-  }
   let key = draw(seed >>> 0, Math.floor(seed / range));
   for (let at = 0; at < label.length; at += 1) key = draw(key, label.charCodeAt(at));
   return key;

@@ -55,10 +55,3 @@ test('below(), between(), pick() and shuffled() stay within their bounds', () =>
     }),
   );
 });
-
-test.each([1.5, -1, Number.NaN, 2 ** 53])('a seed of %s is rejected', (seed) => {
-  expect(() => Stream.of(seed, 'x')).toThrow(
-    `Cannot generate random values: the seed must be an integer from 0 to 2^53 - 1, ` +
-      `received ${seed}`,
-  );
-});

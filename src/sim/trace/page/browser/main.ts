@@ -288,9 +288,3 @@ if (shown.length > 160) {
 if (focus >= 0) select(focus);
 showDetails();
 drawAll();
-/** Records the time from the start of the page load to the first paint, in milliseconds. */
-requestAnimationFrame(() =>
-  setTimeout(() => {
-    document.documentElement.dataset.openedMs = String(Math.round(performance.now()));
-  }, 0),
-);
