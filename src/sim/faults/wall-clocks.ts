@@ -17,7 +17,7 @@ const hourMs = 3_480_000;
 
 export class WallClocks {
   readonly #mesh: PlanMesh;
-  readonly #mayGoBack: boolean;
+  readonly mayGoBack: boolean;
   /** Each host's minimum and maximum offset from true time, over all subsets of its jumps. */
   readonly #least: number[];
   readonly #most: number[];
@@ -25,13 +25,9 @@ export class WallClocks {
   /** @param mayGoBack whether clocks may be set back; ignored without state files */
   constructor(mesh: PlanMesh, mayGoBack: boolean) {
     this.#mesh = mesh;
-    this.#mayGoBack = mayGoBack && mesh.hasDisk;
+    this.mayGoBack = mayGoBack && mesh.hasDisk;
     this.#least = mesh.clocks.map(({ offsetMs }) => offsetMs);
     this.#most = [...this.#least];
-  }
-
-  get mayGoBack(): boolean {
-    return this.#mayGoBack;
   }
 
   /** Draws and records a jump that satisfies the assumptions, or returns `null` if none does. */
@@ -46,7 +42,7 @@ export class WallClocks {
 
   /** Records a jump of a host's clock and returns `true`, unless it violates the assumptions. */
   tryJump(host: number, ms: number): boolean {
-    if (ms < 0 && !this.#mayGoBack) return false;
+    if (ms < 0 && !this.mayGoBack) return false;
     const least = (this.#least[host] ?? 0) + Math.min(ms, 0);
     const most = (this.#most[host] ?? 0) + Math.max(ms, 0);
     const allowedMs = this.#mesh.hasDisk ? skewMaxMs : this.#mesh.leaseMs - 1;

@@ -16,8 +16,12 @@ import type { Discovery } from '../world/discovery.ts';
 import { type Host, hostsMax } from '../world/host.ts';
 import { Stream } from '../world/random.ts';
 import { isolate, type SimGroup, type SimIsolateOptions } from './sim-isolation.ts';
-import type { SimStopOptions } from './sim-node.ts';
-import { type SimCrashOptions, SimNode, type SimNodeName } from './sim-node.ts';
+import {
+  type SimCrashOptions,
+  SimNode,
+  type SimNodeName,
+  type SimStopOptions,
+} from './sim-node.ts';
 import type { SimService } from './sim-process.ts';
 import { waitUntil } from './sim-waiting.ts';
 

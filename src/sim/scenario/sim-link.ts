@@ -125,9 +125,7 @@ export class SimLink {
    * @throws `TypeError` for an unknown type
    */
   drop(type?: SimMessageType): SimDrop {
-    if (type !== undefined) {
-      wordOf('drop', type, { what: 'the type', of: typesOf(messageTypes) });
-    }
+    if (type !== undefined) wordOf('drop', type, { what: 'the type', of: messageTypes });
     this.#runState.serviceChecks.hasHadFault = true;
     const drop = new SimDrop(type ?? null);
     // Healing a link removes its tap, which also ends the earlier drop rules.
@@ -153,9 +151,4 @@ export class SimLink {
     const types = typesIn(parsed.frame);
     return this.#drops.some((drop) => drop.takes(types)) ? null : bytes;
   }
-}
-
-function typesOf(types: Readonly<Record<SimMessageType, true>>): readonly SimMessageType[] {
-  const names: readonly string[] = Object.keys(types);
-  return names.filter((name): name is SimMessageType => name in types);
 }

@@ -1,6 +1,7 @@
 /** Implements `sim.partition()`, which turns node groups or a named shape into network faults. */
 
 import type { Fault, Shape } from '../faults/fault.ts';
+import { shapes } from '../faults/fault-catalogue.ts';
 import { booleanOf, msOf, wordOf } from '../input/argument-checks.ts';
 import type { RunState } from '../state/run-state.ts';
 
@@ -49,17 +50,6 @@ interface PartitionLayout {
   readonly order: readonly number[];
 }
 
-// This is a record rather than an array, so that the compiler reports a missing shape.
-const shapes: Readonly<Record<Shape, true>> = Object.freeze({
-  bridge: true,
-  halves: true,
-  isolate: true,
-  minority: true,
-  'one-way': true,
-  ring: true,
-  swizzle: true,
-});
-
 /** @throws `TypeError` for invalid options */
 export function beginPartition(
   runState: RunState,
@@ -92,11 +82,7 @@ export function beginPartition(
 }
 
 function requireShape(shape: Shape, forMs: number): void {
-  const names: readonly string[] = Object.keys(shapes);
-  wordOf('partition', shape, {
-    what: 'the shape',
-    of: names.filter((name): name is Shape => name in shapes),
-  });
+  wordOf('partition', shape, { what: 'the shape', of: shapes.toSorted() });
   if (shape === 'swizzle' && forMs === 0) {
     throw new TypeError(
       'Cannot partition: the swizzle shape requires a duration in the "for" option',

@@ -51,7 +51,8 @@ export class Conditions {
   #test({ isMet, resolve, reject }: Waiting): boolean {
     try {
       const answer = isMet();
-      if (types.isPromise(answer)) throw asyncCondition();
+      if (types.isPromise(answer))
+        throw new TypeError('Cannot wait: the condition must be synchronous, received a promise');
       if (!answer) return false;
       resolve();
     } catch (error) {
@@ -59,8 +60,4 @@ export class Conditions {
     }
     return true;
   }
-}
-
-function asyncCondition(): TypeError {
-  return new TypeError('Cannot wait: the condition must be synchronous, received a promise');
 }

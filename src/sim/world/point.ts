@@ -39,7 +39,7 @@ export type Point =
   | 'request sent';
 
 // A `Record` type, so that a missing message type is a compile error.
-export const messageTypes: Readonly<Record<Message['type'], true>> = Object.freeze({
+const allTypes: Readonly<Record<Message['type'], true>> = Object.freeze({
   abort: true,
   chase: true,
   commit: true,
@@ -72,10 +72,10 @@ export const messageTypes: Readonly<Record<Message['type'], true>> = Object.free
   yield: true,
 });
 
+export const messageTypes = Object.keys(allTypes) as readonly Message['type'][];
+
 export const pointNames: readonly Point[] = [
-  ...Object.keys(messageTypes)
-    .filter((type): type is Message['type'] => type in messageTypes)
-    .flatMap((type): Point[] => [`${type} sent`, `${type} delivered`]),
+  ...messageTypes.flatMap((type): Point[] => [`${type} sent`, `${type} delivered`]),
   'all votes in',
   'claim failed',
   'claim lost',

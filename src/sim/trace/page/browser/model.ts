@@ -30,12 +30,7 @@ export let shown: number[] = [];
 export let rows: readonly number[] = [];
 const places = new Float64Array(total);
 export const incoming = new Map(messages.map((message) => [message.to, message]));
-export const outgoing = new Map<number, PageMessage[]>();
-for (const message of messages) {
-  const sent = outgoing.get(message.from) ?? [];
-  sent.push(message);
-  outgoing.set(message.from, sent);
-}
+export const outgoing = Map.groupBy(messages, ({ from }) => from);
 export const violations = data.events.flatMap((event, index) => {
   return kindOf(event) === 'violation' ? index : [];
 });
@@ -111,23 +106,20 @@ export function placeAt(x: number): number {
 
 /** Returns the position in `shown` of the first event at or after a place. */
 export function firstShownAt(place: number): number {
-  let low = 0;
-  let high = shown.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (placeOf(shownAt(middle)) < place) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstPositionAfter((index) => placeOf(index) < place);
 }
 
 /** Returns an event's position in `shown`, or that of the next shown event if it is hidden. */
 export function positionOf(index: number): number {
+  return firstPositionAfter((other) => other < index);
+}
+
+function firstPositionAfter(isBefore: (index: number) => boolean): number {
   let low = 0;
   let high = shown.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (shownAt(middle) < index) low = middle + 1;
+    if (isBefore(shownAt(middle))) low = middle + 1;
     else high = middle;
   }
   return low;
