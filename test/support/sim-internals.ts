@@ -26,7 +26,13 @@ export function sizesOf(node: SimNode): NodeSizes {
  * partition, crash or pause throws an error, but `link.hold()` and `deployment.isolate()` work.
  */
 export function healOnly(sim: Sim, nodes: readonly SimNodeName[]): void {
-  const runState = runStateOf(sim);
-  const indices = nodes.map((which) => sim.node(which).index);
-  runState.healOnly(runState.hosts.filter((_, index) => indices.includes(index)));
+  const { faults, faultSchedule, hosts, registeredFaults } = runStateOf(sim);
+  const names = nodes.map((which) => sim.node(which).id);
+  faultSchedule.stop();
+  faults.freeze();
+  // `healWithin` resets these links, so their faults must not be undone a second time.
+  for (const [undo, link] of registeredFaults) {
+    if (link && names.includes(link.from) && names.includes(link.to)) registeredFaults.delete(undo);
+  }
+  faults.healWithin(hosts.filter(({ name }) => names.includes(name)));
 }
