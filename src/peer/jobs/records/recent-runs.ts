@@ -11,13 +11,6 @@ import {
   type StoredRecent,
 } from './recent-run-format.ts';
 
-export type {
-  RecentOccurrence,
-  SkippedOccurrences,
-  SkipReason,
-  StartedOccurrence,
-} from './recent-run-format.ts';
-
 export interface LatestError {
   /** The redacted and truncated message. */
   readonly message: string;
