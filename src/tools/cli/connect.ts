@@ -8,13 +8,6 @@ import { clientCertificate } from '../observer/session.ts';
 import { type MeshFlags, readAccess } from './access.ts';
 import { Failure } from './failure.ts';
 
-export function withObserver<Result>(
-  flags: MeshFlags,
-  work: (observer: Observer) => Promise<Result>,
-): Promise<Result> {
-  return withSetup(flags, (setup) => observing(setup, work));
-}
-
 /**
  * Runs `work` with the connection settings from the flags and the environment.
  *

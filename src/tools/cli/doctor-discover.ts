@@ -2,7 +2,6 @@
 
 import { findPid } from '../../peer/sources/directory-listeners.ts';
 import { ObserverError } from '../observer/observer.ts';
-import { RemoteObserver } from '../observer/remote-observer.ts';
 import type { PeerReport } from '../observer/report.ts';
 import { hasQuorum } from '../observer/report-predicates.ts';
 import { isInformative } from '../observer/session.ts';
@@ -14,6 +13,7 @@ import {
   type Listing,
 } from '../report/findings-addresses.ts';
 import type { Finding } from '../report/findings-model.ts';
+import { observing } from './connect.ts';
 import { doctor, withoutPeer } from './doctor.ts';
 import type { CommandResult } from './output.ts';
 
@@ -52,12 +52,8 @@ export async function doctorWithDiscovery(setup: SurveySetup): Promise<CommandRe
   const list = async () => ({
     list: voters.length > 0 ? voters.map(({ address }) => address) : answering,
   });
-  const observer = await RemoteObserver.open({ ...setup, source: { ...setup.source, list } });
-  try {
-    return await doctor(observer, listing);
-  } finally {
-    await observer.close();
-  }
+  const narrowed = { ...setup, source: { ...setup.source, list } };
+  return await observing(narrowed, (observer) => doctor(observer, listing));
 }
 
 function isVoterWithQuorum({ status }: PeerReport): boolean {

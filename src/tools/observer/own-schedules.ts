@@ -27,7 +27,7 @@ import {
 } from './voter-runs.ts';
 
 /** A schedule, with the due times around its last step on one instance. */
-export interface Registration extends Span {
+interface Registration extends Span {
   readonly name: string;
 }
 

@@ -5,7 +5,7 @@
 
 import { isText, listOf } from '../../peer/codec/shapes.ts';
 import type { InstanceJobs } from './instance-jobs.ts';
-import type { OwnSchedules, Registration } from './own-schedules.ts';
+import type { OwnSchedules } from './own-schedules.ts';
 import type { QueryClient } from './query-client.ts';
 import { isOverdue, type ListedRun } from './voter-runs.ts';
 
@@ -16,9 +16,8 @@ export function withCurrentSchedules(
   wall: number,
 ): readonly ListedRun[] {
   if (!isComplete) return runs;
-  const byName = new Map<string, Registration[]>();
-  for (const each of schedules.flatMap(({ registered = [] }) => registered))
-    byName.set(each.name, [...(byName.get(each.name) ?? []), each]);
+  const registrations = schedules.flatMap(({ registered = [] }) => registered);
+  const byName = Map.groupBy(registrations, ({ name }) => name);
   return runs.map((run) => {
     const { fire, name, next: recorded } = run.job;
     if (recorded === undefined) return run;

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createPeer, type PeerOptions } from '../../../../src/peer/index.ts';
 import { WebSocketTransport } from '../../../../src/peer/sockets/websocket-transport.ts';
-import { withObserver } from '../../../../src/tools/cli/connect.ts';
+import { observing, withSetup } from '../../../../src/tools/cli/connect.ts';
 import { createObserver, observePeer } from '../../../../src/tools/observer/index.ts';
 import { findingsOf } from '../../../../src/tools/report/findings.ts';
 import { freePorts } from '../../../support/free-ports.ts';
@@ -119,11 +119,13 @@ test('a command names the flags for a rejected certificate, even if one URL is d
   const files = { tlsCertFile: pathOf('server-cert'), tlsKeyFile: pathOf('server-key') };
   const urls = [`wss://${host}:${await freePorts(1)}`, url];
   const flags = { url: urls.join(), timeout, tlsCaFile: pathOf('cert'), ...files };
-  await expect(withObserver(flags, async () => {})).rejects.toMatchObject({
-    code: 'refused',
-    message: expect.stringMatching(/client certificate\.$/),
-    fix: expect.stringContaining('--tls-cert-file'),
-  });
+  await expect(withSetup(flags, (setup) => observing(setup, async () => {}))).rejects.toMatchObject(
+    {
+      code: 'refused',
+      message: expect.stringMatching(/client certificate\.$/),
+      fix: expect.stringContaining('--tls-cert-file'),
+    },
+  );
 });
 
 test.each([
@@ -138,10 +140,12 @@ test.each([
 ])('a command reports which side has no secret: %s, %s', async (ofPeer, own, what, fix) => {
   const { url } = await start({ secret: ofPeer });
   const flags = { url, timeout, ...(own && { secret: own }) };
-  await expect(withObserver(flags, async () => {})).rejects.toMatchObject({
-    message: `Cannot query ${url}: ${what}`,
-    fix: expect.stringContaining(fix),
-  });
+  await expect(withSetup(flags, (setup) => observing(setup, async () => {}))).rejects.toMatchObject(
+    {
+      message: `Cannot query ${url}: ${what}`,
+      fix: expect.stringContaining(fix),
+    },
+  );
 });
 
 test.each([
