@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { peerId } from '../../protocol/model/ids.ts';
 import type { Identity } from '../options/resolve-discovery.ts';
+import { ignoreErrors } from './ignore-errors.ts';
 import { randomHex } from './node-runtime.ts';
 
 /**
@@ -15,13 +16,6 @@ export function newIdentity(): Identity {
     hostname()
       .replaceAll(/[^\w.-]/g, '-')
       .slice(0, 48) || 'peer';
-  return { id: peerId(`${host}-${randomHex(5)}`), zone: bootId() || host };
-}
-
-function bootId(): string {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
+  const bootId = ignoreErrors(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'));
+  return { id: peerId(`${host}-${randomHex(5)}`), zone: bootId?.trim() || host };
 }

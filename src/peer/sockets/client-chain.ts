@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream';
 import { type SecureContextOptions, TLSSocket } from 'node:tls';
 import type { TlsOptions } from '../api/options.ts';
 import type { Cause } from '../runtime/cause.ts';
+import { ignoreErrors } from '../runtime/ignore-errors.ts';
 import { parseDate, wallNow } from '../runtime/node-runtime.ts';
 import { missingCertificate, refusedCertificate } from './client-certificates.ts';
 import { allowsClients } from './secure-options.ts';
@@ -22,13 +23,9 @@ const pem = /-----BEGIN [\w ]*CERTIFICATE-----[^-]+-----END [\w ]*CERTIFICATE---
 const chainLengthMax = 10;
 
 export function readCaCertificates(ca: TlsOptions['ca']): readonly X509Certificate[] {
-  return ([ca].flat().join('\n').match(pem) ?? []).flatMap((text) => {
-    try {
-      return new X509Certificate(text);
-    } catch {
-      return []; // Node's TLS also skips a CA certificate that it cannot parse
-    }
-  });
+  const texts = [ca].flat().join('\n').match(pem) ?? [];
+  // Node's TLS also skips a CA certificate that it cannot parse.
+  return texts.flatMap((text) => ignoreErrors(() => new X509Certificate(text)) ?? []);
 }
 
 /** Returns the reason for refusing the client, or `null` if the client is trusted. */

@@ -5,6 +5,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ConfigError } from '../api/errors.ts';
 import type { TlsOptions } from '../api/options.ts';
 import { messageOf } from '../api/thrown-values.ts';
+import { ignoreErrors } from '../runtime/ignore-errors.ts';
 import { isNode } from '../runtime/other-runtimes.ts';
 
 export function secureOptions({ ca, cert, key }: TlsOptions): SecureContextOptions {
@@ -89,10 +90,5 @@ export function hasUnreadableCa({ ca }: TlsOptions): boolean {
 }
 
 function isCertificate(text: string): boolean {
-  try {
-    new X509Certificate(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return ignoreErrors(() => new X509Certificate(text)) !== undefined;
 }

@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { codeOf } from '../api/thrown-values.ts';
+import { ignoreErrors } from '../runtime/ignore-errors.ts';
 
 /** One operating system's proof of exit. Each `socket` parameter is a socket file's path. */
 export interface ExitProof {
@@ -129,9 +130,6 @@ function tryLock(path: string): unknown {
 }
 
 function remove(path: string): void {
-  try {
-    unlinkSync(path);
-  } catch {
-    // Another peer has already deleted the file, or this process has read-only access.
-  }
+  // Another peer may have deleted the file, or this process may have read-only access.
+  ignoreErrors(() => unlinkSync(path));
 }
