@@ -1,4 +1,4 @@
-/** Singletons that every instance calls from its own interval timer (rule 15.4). */
+/** Singletons that are called by each instance's own timer, or by one trigger (rule 15.4). */
 
 import { describe, expect, test } from 'vitest';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
@@ -27,8 +27,9 @@ describe.each([
           await sleep(Math.random() * spreadMs);
           const work = () => starts.push(sim.now);
           const job = peer.singleton('job', work, { per: 'fire', remember: 10_000 });
-          for (;;) {
-            await sleep(intervalMs + Math.random() * jitterMs);
+          for (let call = 0; ; call++) {
+            // The first two calls identify a timer, and have a tenth of the tolerance.
+            await sleep(intervalMs + (Math.random() * jitterMs) / (call < 2 ? 10 : 1));
             job().catch(() => {});
           }
         });
@@ -48,6 +49,28 @@ describe.each([
       const changes = faults.indexOf(fault) < faults.indexOf('restarts') ? 0 : nodes;
       expect(count).toBeLessThan(intervals + 1.5);
       expect(count).toBeGreaterThan(intervals - 1.5 - changes);
+    });
+  });
+});
+
+describe.each([2, 3, 5])('a trigger that reaches %i instances in turn', (nodes) => {
+  test.each([0, 3_000, 15_000])('always runs, with delays of up to %i ms', async (delayMs) => {
+    const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
+    const options = { nodes, peer: { lease: 120_000 }, seeds, shrink: false, timeout: 7_200_000 };
+    await runSim(options, async (sim) => {
+      const firstAt = sim.now + 1_000 + Math.random() * 60_000;
+      let runs = 0;
+      for (const node of sim.nodes) {
+        void node.run(async ({ peer, sleep }) => {
+          const job = peer.singleton('job', () => runs++, { per: 'fire', remember: 10_000 });
+          for (let turn = node.index; turn < 30; turn += nodes) {
+            await sleep(firstAt + turn * 60_000 + Math.random() * delayMs - sim.now);
+            await job();
+          }
+        });
+      }
+      await sim.sleep(32 * 60_000);
+      expect(runs).toBe(30);
     });
   });
 });
