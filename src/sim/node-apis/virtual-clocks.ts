@@ -53,12 +53,14 @@ const temporalReadings: Record<string, (now: Temporal.ZonedDateTime) => object> 
 };
 
 function patchTemporalNow(): Patch[] {
-  // Some builds of Node have no Temporal, and a test's mock may have only a part of it.
+  // Some builds of Node have no Temporal, and a test's mock may be partial or frozen.
   const { Instant, Now }: Partial<typeof Temporal> = globalThis.Temporal ?? {};
-  if (Instant === undefined || Now === undefined) return [];
+  if (Instant?.fromEpochMilliseconds === undefined || Now === undefined) return [];
   return Object.entries(temporalReadings).flatMap(([method, read]) => {
-    if (!Reflect.has(Now, method)) return [];
-    const guard = simulated(Reflect.get(Now, method), (clock, given = Now.timeZoneId()) => {
+    const original: unknown = Reflect.get(Now, method);
+    if (!isCallable(original) || !ownPropertyOf(Now, method)[1].configurable) return [];
+    // A guard is reused in later tests, so it must not take the zone from this test's `Now`.
+    const guard = simulated(original, (clock, given = Temporal.Now.timeZoneId?.() ?? 'UTC') => {
       const zone = method === 'instant' ? 'UTC' : (given as Temporal.TimeZoneLike);
       return read(Instant.fromEpochMilliseconds(Math.floor(clock.wall())).toZonedDateTimeISO(zone));
     });

@@ -107,6 +107,34 @@ describe('the simulated clock', () => {
     });
   });
 
+  const mocked = Temporal.Instant.from('2020-01-01T00:00Z');
+  const instant = () => mocked;
+
+  test.each([
+    ['overrides a Temporal.Now without a time zone', { Now: { instant } }, zero],
+    ['overrides one with an undefined method', { Now: { instant, plainDateISO: undefined } }, zero],
+    ['leaves a frozen one alone', { Now: Object.freeze({ instant }) }, mocked.epochMilliseconds],
+    ['leaves one with a mocked Instant alone', { Instant: {} }, mocked.epochMilliseconds],
+  ])('%s', async (_, mock, time) => {
+    onTestFinished(() => void vi.unstubAllGlobals());
+    vi.stubGlobal('Temporal', { Instant: Temporal.Instant, Now: { instant }, ...mock });
+    await runSim({ seeds: 1, nodes: 1 }, () => {
+      expect(Temporal.Now.instant().epochMilliseconds).toBe(time);
+    });
+  });
+
+  test("does not keep the time zone of an earlier test's mock", async () => {
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const { Instant } = Temporal;
+    const zonedDateTimeISO = () => mocked.toZonedDateTimeISO('UTC');
+    for (const zone of ['Europe/Paris', 'Asia/Tokyo']) {
+      vi.stubGlobal('Temporal', { Instant, Now: { timeZoneId: () => zone, zonedDateTimeISO } });
+      await runSim({ seeds: 1, nodes: 1 }, () => {
+        expect(Temporal.Now.zonedDateTimeISO().timeZoneId).toBe(zone);
+      });
+    }
+  });
+
   test('works if Intl and Temporal were replaced before the simulator was imported', () => {
     const program = `
       Intl.DateTimeFormat = () => ({ resolvedOptions: () => ({ timeZone: 'Europe/Paris' }) });
