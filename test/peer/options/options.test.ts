@@ -279,6 +279,18 @@ describe('a listener that other machines can reach', () => {
     expect(resolveOptions({ ...open, voters: wss, tls }).tls?.ca).toEqual([pem]);
   });
 
+  test('is accepted with the TLS options that the error names', () => {
+    const named = refusalOf(open).message.match(/(?<=tls\.)\w+/g) ?? [];
+    const tls = Object.fromEntries(named.map((option) => [option, pem]));
+    expect(resolveOptions({ ...open, voters: wss, tls }).tls?.ca).toEqual([pem]);
+  });
+
+  test('is advised to use a secret, and not an address that its peers cannot reach', () => {
+    const { message } = refusalOf(open);
+    expect(message).toMatch(/lockmesh keygen.*every instance.*secret: process\.env\./);
+    expect(message).not.toContain('127.0.0.1');
+  });
+
   test('is not protected by a server certificate alone', () => {
     const tls = { cert: pem, key: pem };
     expect(refusalOf({ ...open, voters: wss, tls }).field).toBe('secret');
