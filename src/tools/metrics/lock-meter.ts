@@ -150,7 +150,7 @@ export class LockMeter implements Meter {
    * Counts a finished or skipped run. The job name is not a label, because per-job series would
    * never be removed, and Prometheus would miss their first increase.
    */
-  onOccurrence(_job: string, outcome: OccurrenceOutcome): void {
+  onOccurrence(outcome: OccurrenceOutcome): void {
     this.#instruments.jobRuns.inc({ ...this.labels, outcome });
   }
 
