@@ -57,7 +57,7 @@ function patchTemporalNow(): Patch[] {
   const { Instant, Now }: Partial<typeof Temporal> = globalThis.Temporal ?? {};
   if (Instant?.fromEpochMilliseconds === undefined || Now === undefined) return [];
   return Object.entries(temporalReadings).flatMap(([method, read]) => {
-    const original: unknown = Reflect.get(Now, method);
+    const original: unknown = Reflect.has(Now, method) && Reflect.get(Now, method);
     if (!isCallable(original) || !ownPropertyOf(Now, method)[1].configurable) return [];
     // A guard is reused in later tests, so it must not take the zone from this test's `Now`.
     const guard = simulated(original, (clock, given = Temporal.Now.timeZoneId?.() ?? 'UTC') => {

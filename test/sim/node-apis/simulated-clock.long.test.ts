@@ -114,6 +114,11 @@ describe('the simulated clock', () => {
     ['overrides a Temporal.Now without a time zone', { Now: { instant } }, zero],
     ['overrides one with an undefined method', { Now: { instant, plainDateISO: undefined } }, zero],
     ['leaves a frozen one alone', { Now: Object.freeze({ instant }) }, mocked.epochMilliseconds],
+    [
+      'leaves a proxy alone',
+      { Now: new Proxy({}, { get: () => instant }) },
+      mocked.epochMilliseconds,
+    ],
     ['leaves one with a mocked Instant alone', { Instant: {} }, mocked.epochMilliseconds],
   ])('%s', async (_, mock, time) => {
     onTestFinished(() => void vi.unstubAllGlobals());
