@@ -5,9 +5,8 @@
 
 import { equal, ok, rejects } from 'node:assert/strict';
 import type { PeerLimits } from '../../../src/peer/index.ts';
-// The rule checks allow neither claims beyond claimsMax, nor the longer wait of a later slice.
-import { runSim, type Sim, type SimNode } from '../../../src/sim/index.ts';
 import { failureIn } from '../../search/mutation/search.ts';
+import { runSim, type Sim, type SimNode } from '../../support/rule-checks/with-rules.ts';
 import { sizesOf } from '../../support/sim-internals.ts';
 
 interface Crash {
@@ -69,6 +68,8 @@ export const adoptionCases: Readonly<Record<string, () => Promise<void>>> = {
     { count: 1, limits: { waitersMax: 1 }, nodes: 4 },
     async ({ expectWait, sim, voter }) => {
       await sim.sleep(1_000);
+      // A voter checks its queues only once it has `waitersMax` entries in total.
+      await voter.peer.acquire('x');
       const firstWaiter = expectWait();
       await rejects(voter.peer.acquire('0', { mode: 'shared' }), overloaded);
       await firstWaiter;
