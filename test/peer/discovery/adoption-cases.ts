@@ -13,16 +13,23 @@ interface Crash {
   readonly sim: Sim;
   readonly voters: readonly SimNode[];
   readonly voter: SimNode;
-  /** Checks that the last lock moves when the wait of 10 s is over. */
+  /** Checks that the last lock moves after a lease, and at most 10 s. */
   readonly expectWait: () => Promise<void>;
+}
+
+interface Setup {
+  readonly count: number;
+  readonly lease?: number;
+  readonly limits?: PeerLimits;
+  readonly nodes: number;
 }
 
 /** Crashes a member that has `count` locks in use, named from `0` upwards. */
 function afterCrash(
-  { count, limits = {}, nodes }: { count: number; limits?: PeerLimits; nodes: number },
+  { count, lease = 10_000, limits = {}, nodes }: Setup,
   run: (crash: Crash) => Promise<void>,
 ): () => Promise<void> {
-  const options = { nodes, discovery: { source: 'folder' }, peer: { limits } } as const;
+  const options = { nodes, discovery: { source: 'folder' }, peer: { lease, limits } } as const;
   return async () => {
     await runSim({ ...options, seeds: [1], shrink: false }, async (sim) => {
       const { voters } = sim.deployment;
@@ -36,7 +43,8 @@ function afterCrash(
       const expectWait = async (): Promise<void> => {
         await voter.peer.withLock(`${count - 1}`, () => {});
         const waitMs = Date.now() - crashedAt;
-        ok(waitMs > 9_900 && waitMs < 10_500, `the last lock moved after ${waitMs} ms`);
+        const lateMs = waitMs - Math.min(lease, 10_000);
+        ok(lateMs > -100 && lateMs < 10, `the last lock moved after ${waitMs} ms`);
       };
       await run({ expectWait, sim, voter, voters });
     });
@@ -60,6 +68,15 @@ function allowsTwoLocks(limits: PeerLimits): () => Promise<void> {
   });
 }
 
+/** The voter must adopt `count` locks, and the last lock must wait even if it is not among them. */
+function adopts(count: number, setup: Setup): () => Promise<void> {
+  return afterCrash(setup, async ({ expectWait, sim, voter }) => {
+    await sim.sleep(500);
+    equal(sizesOf(voter).rounds, count);
+    await expectWait();
+  });
+}
+
 export const adoptionCases: Readonly<Record<string, () => Promise<void>>> = {
   'adopted locks do not count toward claimsMax': allowsTwoLocks({ claimsMax: 2 }),
   'adopted locks do not count toward entriesMax': allowsTwoLocks({ entriesMax: 2 }),
@@ -76,26 +93,13 @@ export const adoptionCases: Readonly<Record<string, () => Promise<void>>> = {
     },
   ),
 
-  'many locks are adopted and released in slices': afterCrash(
-    { count: 1_000, nodes: 2 },
-    async ({ sim, voter }) => {
-      const counts = [0];
-      for (let ms = 0; ms < 10_500; ms++) {
-        await sim.sleep(1);
-        const { rounds } = sizesOf(voter);
-        if (rounds !== counts.at(-1)) counts.push(rounds);
-      }
-      equal(counts.join(' '), '0 250 500 750 1000 750 500 250 0');
-    },
-  ),
-
-  // These slices take longer than the 250 ms of a takeover.
-  'the last of many locks waits in a takeover': afterCrash({ count: 7_500, nodes: 2 }, (crash) =>
-    crash.expectWait(),
-  ),
+  'a takeover adopts hundreds of locks': adopts(900, { count: 900, nodes: 2 }),
+  'a takeover adopts only one of very many locks': adopts(1, { count: 1_100, nodes: 2 }),
+  'a short lease allows fewer adoptions': adopts(1, { count: 200, lease: 1_000, nodes: 4 }),
+  'very many locks wait 10 s of a long lease': adopts(1, { count: 1_100, lease: 60_000, nodes: 4 }),
 
   'the last of many locks waits in a new mesh': afterCrash(
-    { count: 1_000, nodes: 4 },
+    { count: 1_100, nodes: 4 },
     async ({ expectWait, sim, voter, voters }) => {
       while (sizesOf(voter).rounds === 0) await sim.sleep(1);
       for (const each of voters) each.crash();

@@ -24,7 +24,7 @@ export class AdoptingNode extends Node {
       options: { id: voter },
       runtime: { inUseLists: { read: () => lists }, monotonic: () => now },
     };
-    new Adoption(context).adopt(new Set(), exited).next();
+    new Adoption(context).adopt(new Set(), exited);
     return inputs;
   }
 }

@@ -18,13 +18,9 @@ import { describeClaim } from './wording.ts';
 /** A simulated machine's clock may drift by 1% of the longest wait. */
 const driftMs = 100;
 
-const sliceSize = 250;
-
 export class InUse extends Checker {
   /** The valid claims that each peer without a core had when its last core stopped. */
   readonly #left = new Map<PeerId, Set<Claim>>();
-  /** The times at which each voter adopted locks, by voter and vanished holder. */
-  readonly #adoptedAt = new Map<string, number[]>();
 
   watch(model: MeshModel): void {
     model.begun.push(({ core }) => this.#left.delete(core.peer));
@@ -73,11 +69,7 @@ export class InUse extends Checker {
     if (list === undefined || !this.#left.has(list.holder)) return `${holder} has not vanished`;
     if (!list.resources.some(({ name, mode }) => name === resource?.name && mode === resource.mode))
       return `${holder} has not listed it`;
-    // A later slice expires later, by half its delay.
-    const times = this.#adoptedAt.getOrInsert(`${core.core.peer} ${holder}`, []);
-    times.push(this.model.world.nowMs);
-    const delayMs = times.length > sliceSize ? this.model.world.nowMs - (times[0] ?? 0) : 0;
-    const extraMs = asked.maxHoldMs - list.waitMs - delayMs / 2;
+    const extraMs = asked.maxHoldMs - list.waitMs;
     return extraMs > 1 ? `its wait was wrongly extended by ${extraMs} ms` : null;
   }
 }
