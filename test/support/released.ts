@@ -25,9 +25,9 @@ export interface BuiltRelease extends Release {
 
 /** Its programs must keep working, and its meshes must upgrade one instance at a time. */
 export const lastRelease: Release & { readonly version: string } = {
-  commit: '76cbc89c',
+  commit: 'd854192f',
   cli: 'src/tools/cli/main.ts',
-  version: '0.8.0',
+  version: '0.9.0',
 };
 
 /** The newest release whose wire version the current code refuses: 0.7.2. */
