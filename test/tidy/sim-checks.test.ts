@@ -28,7 +28,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'test/sim/node-apis/load.long.test.ts',
     'test/sim/node-apis/rate-limiters.long.test.ts',
     'test/sim/stored/record.ts',
-    'test/sim/trace/page.long.test.ts',
+    'test/sim/trace/page.slow.test.ts',
     'test/system/examples/billing.ts',
     'test/system/install/user/jest.test.cjs',
     'test/system/install/user/simulation.test.mts',
@@ -39,7 +39,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'runs the tests of the last release': ['test/system/upgrade/last-release.ts'],
   'names the entry points, but runs no simulation': [
     'test/peer/api/across-copies.long.test.ts',
-    'test/tidy/api-examples.long.test.ts',
+    'test/tidy/api-examples.slow.test.ts',
     'test/tidy/sim-checks.test.ts',
     'test/tidy/tidy.test.ts',
   ],

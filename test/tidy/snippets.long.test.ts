@@ -1,6 +1,6 @@
 /**
  * Checks the code blocks in README.md and docs/, except for the pages for maintainers.
- * api-examples.long.test.ts checks the examples of the API reference in their doc comments.
+ * api-examples.slow.test.ts checks the examples of the API reference in their doc comments.
  */
 
 import { execFile } from 'node:child_process';
@@ -74,11 +74,11 @@ function runNode(file: string, code: string, args = [file], variables = {}) {
 const kinds = Object.entries({
   // test/system/recipes runs these with the real packages, and with work that can fail.
   recipes: /'(fastify|prom-client)'|INTO billed|const run =|runOnce/,
-  // recipes/deploy.long.test.ts crashes a process that has this handler.
+  // recipes/deploy.slow.test.ts crashes a process that has this handler.
   crash: /uncaughtException/,
   // recipes/client-worker.long.test.ts runs this with a client that can fail.
   client: /createClient/,
-  // recipes/customer-jobs.long.test.ts runs this through a rolling update and a crash.
+  // recipes/customer-jobs.slow.test.ts runs this through a rolling update and a crash.
   customers: /listCustomers/,
   // recipes/streams.long.test.ts serves these to slow and disconnecting clients.
   stream: /function chat\(/,
