@@ -22,37 +22,15 @@ export interface Calls {
   readonly hold: Call<Keys & { readonly count: number }, null>;
   /** Waits so many times for one key; each claim that is granted is released at once. */
   readonly queue: Call<{ readonly key: string; readonly count: number }, null>;
-  /** So many pairs of one lock or semaphore, one after the other. */
-  readonly series: Call<Wanted & { readonly count: number }, null>;
-  /** Takes so many locks or permits at once, and keeps them. */
-  readonly burst: Call<Wanted & { readonly count: number }, null>;
-  /** Callers that each hold a permit for `workMs`, again and again. Returns all their grants. */
-  readonly work: Call<Span & Wanted & Work, Grants>;
-  /** Calls so many jobs at once, whose work does nothing. Returns how many ran here. */
-  readonly fire: Call<{ readonly count: number; readonly due: number }, number>;
-  /** Schedules so many jobs, whose work only counts. */
-  readonly schedule: Call<{ readonly count: number; readonly when: string }, null>;
-  /** How often these jobs have run here. */
-  readonly scheduledRuns: Call<null, number>;
-  /** Bytes of the whole process in memory. */
-  readonly rss: Call<null, number>;
-  /** Releases what `hold` and `burst` keep. Returns when it began, by the machine's clock. */
+  /** Releases what `hold` keeps. Returns when it began, by the machine's clock. */
   readonly letGo: Call<null, number>;
   /** Waits until nothing that `queue` asked for is left. */
   readonly drained: Call<null, null>;
   /** Takes and keeps one lock; returns when it had it, by the machine's clock. */
   readonly take: Call<{ readonly key: string }, number>;
-  /** Pairs of one key, so many, one after the other; returns how long all took, in milliseconds. */
-  readonly again: Call<{ readonly key: string; readonly count: number }, number>;
-  /** Pairs of these keys, one after the other; returns how long each acquire took. */
-  readonly each: Call<{ readonly keys: readonly string[] }, Float64Array>;
-  /** Creates a peer with `discover`. Returns when it was ready, by the machine's clock. */
-  readonly join: Call<null, number>;
+  /** Creates a peer with `discover`, and waits until it is ready. */
+  readonly join: Call<null, null>;
   readonly place: Call<null, Place>;
-  /** How many locks it holds. */
-  readonly holding: Call<null, number>;
-  /** How many messages of the protocol were sent and heard so far, together. */
-  readonly messages: Call<null, number>;
   /** Seconds of processor time that the process has used so far. */
   readonly cpu: Call<null, number>;
   /** Bytes of the heap after a collection. */
@@ -90,18 +68,6 @@ interface Bound {
 /** Each key is `prefix` and a number of its own. */
 interface Keys {
   readonly prefix: string;
-}
-
-/** A lock, or a permit of a semaphore. */
-export interface Wanted {
-  readonly key: string;
-  /** The number of permits of the semaphore; `null` for a lock. */
-  readonly permits: number | null;
-}
-
-interface Work {
-  readonly callers: number;
-  readonly workMs: number;
 }
 
 interface Contention {

@@ -1,20 +1,13 @@
 /** The benchmark's command-line flags, and the measurements that they select. */
 
 import { describe, expect, test } from 'vitest';
-import { parseFlags, type ScaleFlags, type SpeedFlags } from './flags.ts';
+import { parseFlags, type SpeedFlags } from './flags.ts';
 import { claimsIn, planOf } from './plan.ts';
-import { scaleMeasures } from './scale/names.ts';
 import { systemNames } from './system-names.ts';
 
 function speedFlags(args: readonly string[]): SpeedFlags {
   const flags = parseFlags(args);
   if (flags.suite !== 'speed') throw new Error('These are flags of another suite');
-  return flags;
-}
-
-function scaleFlags(...args: readonly string[]): ScaleFlags {
-  const flags = parseFlags(['--suite', 'scale', ...args]);
-  if (flags.suite !== 'scale') throw new Error('These are flags of another suite');
   return flags;
 }
 
@@ -44,62 +37,16 @@ describe('flags', () => {
     [['--rounds', '0'], 'received 0'],
     [['--rounds', 'some'], 'received some'],
     [['--fast'], "Unknown option '--fast'"],
-    [['--suite', 'width'], 'Cannot run suite width: --suite takes speed, service, permits,'],
-    [['--suite', 'scale', '--quick'], 'with --quick: --quick belongs to a different suite'],
-    [['--suite', 'scale', '--systems', 'redis'], 'with --systems redis: --systems belongs to'],
-    [['--suite', 'scale', '--measures', 'in64'], 'Cannot measure in64: --measures takes lingering'],
-    [['--suite', 'permits', '--systems', 'redis'], 'Cannot run suite permits with --systems'],
-    [['--suite', 'permits', '--measures', 'in64'], 'Cannot measure in64: --measures takes free'],
+    [['--suite', 'width'], 'Cannot run suite width: --suite takes speed, service,'],
+    [['--suite', 'batches', '--systems', 'redis'], 'with --systems redis: --systems belongs to'],
+    [['--suite', 'batches', '--measures', 'in64'], 'Cannot measure in64: --measures takes idle'],
     [['--suite', 'service', '--pairs', '0'], '--pairs must be 1 or more, received 0'],
     [['--suite', 'service', '--systems', 'lockmesh-7'], 'Cannot measure lockmesh-7'],
-    [['--suite', 'discovery', '--systems', 'redis'], 'Cannot run suite discovery with --systems'],
-    [['--suite', 'discovery', '--quick', '--measures', 'mesh30'], 'Cannot measure mesh30'],
     [['--suite', 'single-host', '--measures', 'hot'], 'suite single-host with --measures hot'],
     [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
-    [['--measures', 'lingering'], 'Cannot measure lingering'],
+    [['--measures', 'idle'], 'Cannot measure idle'],
   ])('%j is rejected', (args, message) => {
     expect(() => parseFlags(args)).toThrow(message);
-  });
-});
-
-describe('flags of the scale suite', () => {
-  test('default to three rounds of everything', () => {
-    expect(scaleFlags()).toEqual({
-      json: false,
-      measures: scaleMeasures,
-      rounds: 3,
-      suite: 'scale',
-    });
-  });
-
-  test('select measurements, which keep their predefined order', () => {
-    const { measures, json, rounds } = scaleFlags(
-      '--measures',
-      'many,idle',
-      '--json',
-      '--rounds',
-      '1',
-    );
-    expect(measures).toEqual(['idle', 'many']);
-    expect(json).toBe(true);
-    expect(rounds).toBe(1);
-  });
-});
-
-describe('flags of the permits suite', () => {
-  test('default to three rounds of everything', () => {
-    expect(parseFlags(['--suite', 'permits'])).toEqual({
-      json: false,
-      measures: ['free', 'backlog', 'rate', 'capacity'],
-      quick: false,
-      rounds: 3,
-      suite: 'permits',
-    });
-  });
-
-  test('select a quick run and its measurements', () => {
-    const flags = parseFlags(['--suite', 'permits', '--quick', '--measures', 'rate,free']);
-    expect(flags).toMatchObject({ quick: true, measures: ['free', 'rate'] });
   });
 });
 
@@ -125,14 +72,6 @@ describe('flags of the service suite', () => {
     const quick = ['--suite', 'service', '--quick'];
     expect(parseFlags(quick)).toMatchObject({ pairs: 25 });
     expect(parseFlags([...quick, '--pairs', '70'])).toMatchObject({ pairs: 70 });
-  });
-});
-
-describe('flags of the discovery suite', () => {
-  test('leave the large meshes out of a quick run', () => {
-    const small = ['member', 'folder', 'takeover', 'scripts', 'mesh3'];
-    expect(parseFlags(['--suite', 'discovery']).measures).toEqual([...small, 'mesh30', 'mesh100']);
-    expect(parseFlags(['--suite', 'discovery', '--quick']).measures).toEqual(small);
   });
 });
 

@@ -4,10 +4,7 @@
 
 import { parseArgs } from 'node:util';
 import { type BatchMeasure, batchMeasures } from './batches/names.ts';
-import { type DiscoveryMeasure, discoveryMeasures, largeMeshes } from './discovery/names.ts';
 import { type MeasureName, measureNames } from './measure-names.ts';
-import { type PermitMeasure, permitMeasures } from './permits/names.ts';
-import { type ScaleMeasure, scaleMeasures } from './scale/names.ts';
 import {
   type ServiceSystem,
   type Setting,
@@ -15,7 +12,6 @@ import {
   serviceSystems,
 } from './service/names.ts';
 import { type SystemName, systemNames } from './system-names.ts';
-import { type WaiterMeasure, waiterMeasures } from './waiters/names.ts';
 
 /** What all suites understand. */
 interface CommonFlags {
@@ -35,20 +31,6 @@ export interface SpeedFlags extends CommonFlags {
   readonly systems: readonly SystemName[] | null;
 }
 
-/** What it costs where there is much of something. */
-export interface ScaleFlags extends CommonFlags {
-  readonly suite: 'scale';
-  readonly measures: readonly ScaleMeasure[];
-}
-
-/** What a semaphore costs. */
-export interface PermitFlags extends CommonFlags {
-  readonly suite: 'permits';
-  /** Runs each measure only for a moment, without a warm-up. */
-  readonly quick: boolean;
-  readonly measures: readonly PermitMeasure[];
-}
-
 /** What a free lock costs at the pace of a service. */
 export interface ServiceFlags extends CommonFlags {
   readonly suite: 'service';
@@ -59,33 +41,12 @@ export interface ServiceFlags extends CommonFlags {
   readonly systems: readonly ServiceSystem[];
 }
 
-/** What a mesh with `discover` costs. */
-export interface DiscoveryFlags extends Omit<ServiceFlags, 'suite' | 'measures' | 'systems'> {
-  readonly suite: 'discovery';
-  readonly measures: readonly DiscoveryMeasure[];
-}
-
-/** What schedules cost to register and to run. */
-export interface ScheduleFlags extends CommonFlags {
-  readonly suite: 'schedules';
-  readonly quick: boolean;
-  /** Numbers of jobs and instances, such as `2000x3`. */
-  readonly measures: readonly string[];
-}
-
 /** How long a batch of jobs takes, next to the last release. */
 export interface BatchFlags extends CommonFlags {
   readonly suite: 'batches';
   /** Measures only the small batches. */
   readonly quick: boolean;
   readonly measures: readonly BatchMeasure[];
-}
-
-/** What a crashed waiter or a handoff costs. */
-export interface WaiterFlags extends CommonFlags {
-  readonly suite: 'waiters';
-  readonly quick: boolean;
-  readonly measures: readonly WaiterMeasure[];
 }
 
 /** What a free lock costs in single-host mode, next to the last release. */
@@ -100,50 +61,26 @@ export interface LongHoldFlags extends CommonFlags {
   readonly quick: boolean;
 }
 
-export type Flags =
-  | SpeedFlags
-  | ServiceFlags
-  | DiscoveryFlags
-  | ScaleFlags
-  | PermitFlags
-  | ScheduleFlags
-  | BatchFlags
-  | WaiterFlags
-  | SingleHostFlags
-  | LongHoldFlags;
+export type Flags = SpeedFlags | ServiceFlags | BatchFlags | SingleHostFlags | LongHoldFlags;
 
-const scheduleSizes = ['2000x1', '2000x3', '20000x1', '20000x3'];
-
-const suitesText =
-  'speed, service, permits, schedules, batches, waiters, single-host, long-holds, ' +
-  'discovery or scale';
+const suitesText = 'speed, service, batches, single-host or long-holds';
 
 export const usage: string = `Usage: npm run bench -- [options]
-  --suite NAME     speed, what a lock costs in hot loops (the default, with the next two),
+  --suite NAME     speed, what a lock costs in hot loops (the default, which includes service),
                    service, what it costs at 50 a second in fresh processes,
-                   permits, what a semaphore costs,
-                   schedules, what jobs cost to register and to run,
                    batches, how long a batch of jobs takes,
-                   waiters, what a crashed waiter or a handoff costs,
-                   single-host, what a free lock costs next to the last release,
-                   long-holds, what holding locks for seconds costs next to PostgreSQL,
-                   discovery, what a mesh with discover costs, or
-                   scale, what it costs with cached locks, and with many locks, voters or jobs
+                   single-host, what a free lock costs next to the last release, or
+                   long-holds, what holding locks for seconds costs next to PostgreSQL
   --json           finish with a line of JSON
   --rounds N       measurements per figure; the median is reported
                    (3; batches: 1; single-host: 5)
   --measures A,B   only these; for speed: ${measureNames.join(', ')};
                    for service: ${serviceSettings.join(', ')};
-                   for permits: ${permitMeasures.join(', ')};
-                   for schedules: ${scheduleSizes.join(', ')};
-                   for batches: ${batchMeasures.join(', ')};
-                   for waiters: ${waiterMeasures.join(', ')};
-                   for discovery: ${discoveryMeasures.join(', ')};
-                   for scale: ${scaleMeasures.join(', ')}
-  --quick          a short run, with unreliable figures; not for scale
+                   for batches: ${batchMeasures.join(', ')}
+  --quick          a short run, with unreliable figures
   --systems A,B    only these; for speed: ${systemNames.join(', ')};
                    for service: ${serviceSystems.join(', ')}
-  --pairs N        for service and discovery: locks per system and round (300; quick: 25)`;
+  --pairs N        for service: locks per system and round (300; quick: 25)`;
 
 /** @throws `TypeError` for what is not a flag, or not a value of one, or not of the suite */
 export function parseFlags(args: readonly string[]): Flags {
@@ -171,37 +108,10 @@ export function parseFlags(args: readonly string[]): Flags {
       systems: namesIn('systems', values.systems, serviceSystems) ?? whole.systems,
     };
   }
-  if (suite === 'discovery') {
-    refuse(suite, { '--systems': values.systems });
-    const pairs = pairsOf(quick, values.pairs);
-    const measures = discoveryMeasuresIn(values.measures, quick);
-    return { suite, ...common, quick, pairs, measures };
-  }
   refuse(suite, { '--pairs': values.pairs });
-  if (suite === 'scale') {
-    refuse(suite, { '--quick': quick, '--systems': values.systems });
-    const measures = namesIn('measures', values.measures, scaleMeasures) ?? scaleMeasures;
-    return { suite, ...common, measures };
-  }
-  if (suite === 'permits') {
-    refuse(suite, { '--systems': values.systems });
-    const measures = namesIn('measures', values.measures, permitMeasures) ?? permitMeasures;
-    return { suite, ...common, quick, measures };
-  }
-  if (suite === 'schedules') {
-    refuse(suite, { '--systems': values.systems });
-    const known = quick ? ['200x1', '200x3'] : scheduleSizes;
-    const measures = namesIn('measures', values.measures, known) ?? known;
-    return { suite, ...common, quick, measures };
-  }
   if (suite === 'batches') {
     refuse(suite, { '--systems': values.systems });
     const measures = namesIn('measures', values.measures, batchMeasures) ?? batchMeasures;
-    return { suite, ...common, quick, measures };
-  }
-  if (suite === 'waiters') {
-    refuse(suite, { '--systems': values.systems });
-    const measures = namesIn('measures', values.measures, waiterMeasures) ?? waiterMeasures;
     return { suite, ...common, quick, measures };
   }
   if (suite === 'single-host' || suite === 'long-holds') {
@@ -231,15 +141,11 @@ export function wholeService({
 }
 
 /** Refuses the flags that a suite does not know. */
-function refuse(
-  suite: string,
-  flags: Readonly<Record<string, string | boolean | undefined>>,
-): void {
+function refuse(suite: string, flags: Readonly<Record<string, string | undefined>>): void {
   for (const [flag, value] of Object.entries(flags)) {
-    if (value === undefined || value === false) continue;
-    const received = value === true ? flag : `${flag} ${value}`;
+    if (value === undefined) continue;
     throw new TypeError(
-      `Cannot run suite ${suite} with ${received}: ${flag} belongs to a different suite`,
+      `Cannot run suite ${suite} with ${flag} ${value}: ${flag} belongs to a different suite`,
     );
   }
 }
@@ -247,14 +153,6 @@ function refuse(
 function pairsOf(quick: boolean, text?: string): number {
   if (text !== undefined) return countOf('pairs', text);
   return quick ? 25 : 300;
-}
-
-function discoveryMeasuresIn(
-  text: string | undefined,
-  quick: boolean,
-): readonly DiscoveryMeasure[] {
-  const known = discoveryMeasures.filter((name) => !quick || !largeMeshes.includes(name));
-  return namesIn('measures', text, known) ?? known;
 }
 
 function countOf(flag: string, text: string): number {

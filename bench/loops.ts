@@ -2,7 +2,6 @@
  * The loops that are measured. They run in the process of the client, and count what it sees.
  */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Grants, type Latencies, type OrderOf, perGrant } from './calls.ts';
 import type { LockClient } from './clients/lock-client.ts';
 import { clockMs } from './clock.ts';
@@ -38,39 +37,6 @@ export async function runInFlight(
   const startedMs = clockMs();
   await Promise.all(Array.from({ length: claims }, loop));
   return { acquireMs: acquireMs.values(), pairMs: pairMs.values(), tookMs: clockMs() - startedMs };
-}
-
-const pairsPerTurn = 1_000;
-
-/** Pairs of one key. */
-export async function runAgain(
-  client: LockClient,
-  { key, count }: OrderOf<'again'>,
-): Promise<number> {
-  const startedMs = clockMs();
-  for (let left = count; left > 0; left -= 1) {
-    // What is granted without a message is granted in the same turn: others must have theirs.
-    if (left % pairsPerTurn === 0) await nextTurn();
-    const lock = await client.acquire(key);
-    await lock.release();
-  }
-  return clockMs() - startedMs;
-}
-
-/** Pairs of these keys; each begins when what the one before has said has left. */
-export async function runEach(
-  client: LockClient,
-  { keys }: OrderOf<'each'>,
-): Promise<Float64Array> {
-  const acquireMs = new Column();
-  for (const key of keys) {
-    const startedMs = clockMs();
-    const lock = await client.acquire(key);
-    acquireMs.push(clockMs() - startedMs);
-    await lock.release();
-    await nextTurn();
-  }
-  return acquireMs.values();
 }
 
 /**

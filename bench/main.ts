@@ -7,30 +7,21 @@
  * `busy.redis.pairP99Ms`. A failed measurement prints the reason, produces no figures, and sets the
  * exit code to 1. The keys depend on the suite:
  *
- * - `service`, `permits`, `scale`, `batches`, `waiters`, `single-host` and `long-holds`: `medians`
- *   and `figures`. Each figure is a number, or `null` if a measurement is missing.
- * - `discovery`: `medians` and `ratios`.
- * - `schedules`: `medians`, by jobs, instances, version and due time, as in
- *   `2000.3.today.first.cpuMs`.
- * - The default: `systems` (medians by system, measurement and figure), `life`, `alone`, `ratios`
- *   and `placement`. Also `service`, `permits` and `scripts`, which are `null` with `--systems` or
- *   `--measures`.
+ * - `service`, `batches`, `single-host` and `long-holds`: `medians` and `figures`. Each figure is a
+ *   number, or `null` if a measurement is missing.
+ * - `speed`: `systems` (medians by system, measurement and figure), `life`, `alone`, `ratios` and
+ *   `service`, which is `null` with `--systems` or `--measures`.
  */
 
 import { cpus, release } from 'node:os';
 import { runBatches } from './batches/suite.ts';
 import { Children } from './children.ts';
-import { runDiscovery } from './discovery/suite.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
 import { runLongHolds } from './long-holds/suite.ts';
-import { runPermits } from './permits/suite.ts';
-import { runScale } from './scale/suite.ts';
-import { runSchedules } from './schedules/suite.ts';
 import { runService } from './service/suite.ts';
 import { runSingleHost } from './single-host/suite.ts';
 import { runSpeed } from './speed.ts';
 import type { Stage } from './stage.ts';
-import { runWaiters } from './waiters/suite.ts';
 
 const placement = 'separate processes on loopback, placed by the scheduler';
 
@@ -60,22 +51,12 @@ function runSuite(stage: Stage): Promise<object> {
       return runSpeed(flags, stage);
     case 'service':
       return runService(flags, stage);
-    case 'discovery':
-      return runDiscovery(flags, stage);
-    case 'scale':
-      return runScale(flags, stage);
-    case 'schedules':
-      return runSchedules(flags, stage);
     case 'batches':
       return runBatches(flags, stage);
-    case 'waiters':
-      return runWaiters(flags, stage);
     case 'single-host':
       return runSingleHost(flags, stage);
     case 'long-holds':
       return runLongHolds(flags, stage);
-    case 'permits':
-      return runPermits(flags, stage);
   }
 }
 

@@ -4,12 +4,9 @@
  */
 
 import { measure, startSystems } from './conductor.ts';
-import { type DiscoverySummary, runDiscovery } from './discovery/suite.ts';
 import { type SpeedFlags, wholeService } from './flags.ts';
 import { measureAlone } from './measures/alone.ts';
 import { type LifeFigures, measureLife } from './measures/life.ts';
-import { permitMeasures } from './permits/names.ts';
-import { runPermits } from './permits/suite.ts';
 import { planOf } from './plan.ts';
 import { type Ratios, ratiosOf } from './ratios.ts';
 import { lifeLines, overlapLines, ratioTable, tablesOf } from './report.ts';
@@ -25,12 +22,7 @@ interface SpeedSummary {
   readonly life: LifeFigures | null;
   readonly alone: Figures;
   readonly ratios: Ratios;
-  readonly permits: Summary | null;
-  readonly scripts: DiscoverySummary | null;
 }
-
-/** The scripts are the same in a quick run. */
-const onlyScripts = { suite: 'discovery', measures: ['scripts'], quick: false, pairs: 1 } as const;
 
 export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Promise<SpeedSummary> {
   const isWhole = flags.systems === null && flags.measures === null;
@@ -51,12 +43,5 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
   for (const line of overlapLines(results)) say(`\n${line}`);
   if (life !== null) say(`\n${lifeLines(life)}`);
   say(`\n${ratioTable(ratios, byRound)}`);
-  const permitFlags = { ...flags, suite: 'permits', measures: permitMeasures } as const;
-  if (isWhole) say('');
-  const permits = isWhole ? await runPermits(permitFlags, { children, say }) : null;
-  if (isWhole) say('');
-  const scripts = isWhole
-    ? await runDiscovery({ ...flags, ...onlyScripts }, { children, say })
-    : null;
-  return { service, systems: medians, life, alone, ratios, permits, scripts };
+  return { service, systems: medians, life, alone, ratios };
 }

@@ -1,6 +1,7 @@
 /** The benchmark's statistics match their definitions. */
 
 import { describe, expect, test } from 'vitest';
+import { mediansOf } from './scale/raw.ts';
 import { jainIndex, maxOverMin, median, quantile } from './statistics.ts';
 
 describe('median', () => {
@@ -14,6 +15,10 @@ describe('median', () => {
 
   test('of an empty list is NaN', () => {
     expect(median([])).toBeNaN();
+  });
+
+  test('of a measurement covers only the rounds that include it', () => {
+    expect(mediansOf([{ a: 1, b: 7 }, { a: 5 }, { a: 2 }])).toEqual({ a: 2, b: 7 });
   });
 });
 

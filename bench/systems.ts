@@ -31,8 +31,7 @@ export interface System {
   readonly start: (children: Children) => Promise<Running>;
 }
 
-export type Need =
-  'flock' | 'redis-server' | 'ioredis' | 'proper-lockfile' | 'redis-semaphore' | 'redlock';
+export type Need = 'redis-server' | 'ioredis' | 'redlock';
 
 const many = 10_000;
 
@@ -123,10 +122,10 @@ export function skippedLine(name: string, missing: readonly Need[]): string {
 }
 
 function isThere(need: Need): boolean {
-  return need === 'flock' || need === 'redis-server' ? programAt(need) !== null : isInstalled(need);
+  return need === 'redis-server' ? programAt(need) !== null : isInstalled(need);
 }
 
-export async function startClients(
+async function startClients(
   children: Children,
   setup: ClientSetup,
   pids: readonly number[],

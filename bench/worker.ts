@@ -10,8 +10,7 @@ import { takeRole } from './clients/connect.ts';
 import type { Held, LockClient } from './clients/lock-client.ts';
 import type { ProcessSetup } from './clients/setup.ts';
 import { clockMs } from './clock.ts';
-import { runAgain, runContenders, runEach, runInFlight, runSequential } from './loops.ts';
-import { runBurst, runCallers, runSeries } from './permits/loops.ts';
+import { runContenders, runInFlight, runSequential } from './loops.ts';
 import { runBlocking, runPaced } from './service/loops.ts';
 
 type Handlers = {
@@ -26,7 +25,6 @@ const role = await takeRole(setup);
 const held: Held[] = [];
 /** Each comes to the error of a claim that failed, or to `null`. */
 const queued: Promise<unknown>[] = [];
-let scheduledRuns = 0;
 
 const handlers: Handlers = {
   sequential: (order) => runSequential(client(), order),
@@ -55,23 +53,6 @@ const handlers: Handlers = {
     }
     return null;
   },
-  series: (order) => runSeries(client(), order),
-  burst: async (order) => {
-    held.push(...(await runBurst(client(), order)));
-    return null;
-  },
-  work: (order) => runCallers(client(), order),
-  fire: async ({ count, due }) => {
-    const calls = Array.from({ length: count }, (_, at) => client().fire?.(`job:${at}`, due));
-    return (await Promise.all(calls)).filter(Boolean).length;
-  },
-  schedule: async ({ count, when }) => {
-    for (let at = 0; at < count; at++)
-      client().schedule?.(`job:${at}`, when, () => scheduledRuns++);
-    return null;
-  },
-  scheduledRuns: async () => scheduledRuns,
-  rss: async () => process.memoryUsage.rss(),
   letGo: async () => {
     const beganMs = clockMs();
     await Promise.all(held.splice(0).map((lock) => lock.release()));
@@ -86,18 +67,11 @@ const handlers: Handlers = {
     held.push(await client().acquire(key));
     return clockMs();
   },
-  again: (order) => runAgain(client(), order),
-  each: (order) => runEach(client(), order),
   join: async () => {
     await client().join?.();
-    return clockMs();
+    return null;
   },
-  place: async () => client().place?.() ?? { votes: false, voters: 0, isSettled: false },
-  holding: async () => client().holding?.() ?? Number.NaN,
-  messages: async () => {
-    const { sent, heard } = client().messages?.() ?? { sent: Number.NaN, heard: Number.NaN };
-    return sent + heard;
-  },
+  place: async () => client().place?.() ?? { voters: 0, isSettled: false },
   cpu: async () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;

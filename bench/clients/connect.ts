@@ -9,10 +9,8 @@ import { connectCentral } from './central-client.ts';
 import { connectDiscover } from './discover-client.ts';
 import { connectFloor } from './floor-client.ts';
 import type { LockClient } from './lock-client.ts';
-import { connectLockfile } from './lockfile-client.ts';
 import { connectLockmesh } from './lockmesh-client.ts';
 import { connectRedis } from './redis-client.ts';
-import { connectRedisSemaphore } from './redis-semaphore-client.ts';
 import { connectRedlock } from './redlock-client.ts';
 import type { ClientSetup, ProcessSetup } from './setup.ts';
 
@@ -41,16 +39,12 @@ function connect(setup: ClientSetup): Promise<LockClient> {
       return connectLockmesh(setup);
     case 'discover':
       return connectDiscover(setup);
-    case 'lockfile':
-      return connectLockfile(setup.folder);
     case 'central':
       return connectCentral(setup.port);
     case 'floor':
       return connectFloor(setup);
     case 'redis':
       return connectRedis(setup.port, setup.pipelines);
-    case 'redis-semaphore':
-      return connectRedisSemaphore(setup.port, setup.pipelines);
     case 'redlock':
       return connectRedlock(setup.ports);
   }

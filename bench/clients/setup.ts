@@ -6,11 +6,9 @@
 export type ClientSetup =
   | LockmeshSetup
   | DiscoverSetup
-  | { readonly type: 'lockfile'; readonly folder: string }
   | { readonly type: 'central'; readonly port: number }
   | FloorSetup
   | { readonly type: 'redis'; readonly port: number; readonly pipelines: boolean }
-  | { readonly type: 'redis-semaphore'; readonly port: number; readonly pipelines: boolean }
   | { readonly type: 'redlock'; readonly ports: readonly number[] };
 
 /** What sends to all of these ports, and waits for half of the answers. */
@@ -33,26 +31,18 @@ export interface LockmeshSetup {
   readonly port: number | null;
   /** Whether there are members. */
   readonly members: boolean;
-  /** How many of the voters there are for each name; `null` for all. */
-  readonly replicas: number | null;
   /** Whether it first takes one lock, to check that it needs the votes of other processes. */
   readonly probes: boolean;
-  readonly leaseMs: number;
-  /** Whether it keeps what it releases, until others want it. */
-  readonly lingers: boolean;
-  /** Whether it counts the messages that it sends and hears. */
-  readonly counts: boolean;
   /** Whether it seals its links. */
   readonly seals: boolean;
 }
 
-/** A peer that finds the others in a folder, or on these ports of loopback. */
+/** A peer in single-host mode. */
 export interface DiscoverSetup {
   readonly type: 'discover';
-  readonly source: string | { readonly port: number; readonly ports: readonly number[] };
-  readonly leaseMs: number;
-  /** The path of a module that exports `createPeer`. The default is the last build. */
-  readonly entry?: string;
+  readonly directory: string;
+  /** The path of a module that exports `createPeer`. */
+  readonly entry: string;
 }
 
 /** A bare server over WebSockets, on a free port that it tells. */

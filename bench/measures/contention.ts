@@ -86,7 +86,7 @@ interface Hold {
   readonly releasedMs: number;
 }
 
-export function holdsIn(grants: Grants): readonly Hold[] {
+function holdsIn(grants: Grants): readonly Hold[] {
   return Array.from({ length: grants.length / perGrant }, (_, at) => {
     const [askedMs = 0, hadMs = 0, releasedMs = 0] = grants.subarray(perGrant * at);
     return { askedMs, hadMs, releasedMs };

@@ -1,6 +1,4 @@
-/**
- * What the measures of the suite scale find in a round, by name: what its figures are made of.
- */
+/** The measurements of one round, by name. A suite calculates its figures from them. */
 
 import { median } from '../statistics.ts';
 
@@ -16,10 +14,4 @@ export function mediansOf(rounds: readonly Raw[]): Raw {
       return [name, median(values)];
     }),
   );
-}
-
-/** What one group of measures found, and another, round by round. */
-export function merged(one: readonly Raw[], other: readonly Raw[]): readonly Raw[] {
-  const count = Math.max(one.length, other.length);
-  return Array.from({ length: count }, (_, at) => ({ ...one[at], ...other[at] }));
 }

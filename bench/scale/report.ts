@@ -1,28 +1,15 @@
-/**
- * The figures of the suite scale and others as text, for people.
- */
+/** Tables of medians, each with its range over the rounds. */
 
 import { aligned, fixed } from '../text.ts';
-import { type Figures, figureNames, figureTitles } from './figures.ts';
 import type { Raw } from './raw.ts';
 
 /** What the figures are made of: the medians, and the range over the rounds. */
-export function rawTable(medians: Raw, rounds: readonly Raw[], heading = 'Found'): string {
+export function rawTable(medians: Raw, rounds: readonly Raw[]): string {
   const rows = Object.entries(medians).map(([name, value]) => {
     const values = rounds.flatMap((round) => round[name] ?? []);
     return [name, shown(value), rangeOf(values)];
   });
-  return `${heading}\n${aligned([['', 'median', 'rounds'], ...rows])}`;
-}
-
-/** The figures, each with its range over the rounds. */
-export function figureTable(figures: Figures, rounds: readonly Figures[]): string {
-  const rows = figureNames.map((name) => ({
-    title: figureTitles[name],
-    figure: figures[name],
-    rounds: rounds.flatMap((round) => round[name] ?? []),
-  }));
-  return summaryTable('Scale', rows);
+  return `Found\n${aligned([['', 'median', 'rounds'], ...rows])}`;
 }
 
 interface SummaryRow {

@@ -9,7 +9,6 @@ import { build, bundlePeer, lastRelease } from '../../test/support/released.ts';
 import { production } from '../../test/system/processes/in-use.ts';
 import type { Latencies } from '../calls.ts';
 import { type Children, withChildren } from '../children.ts';
-import { leaseMs } from '../clients/lock-client.ts';
 import { formMesh } from '../discovery/instances.ts';
 import type { SingleHostFlags } from '../flags.ts';
 import { freshPrefix, spanOf } from '../measures/span.ts';
@@ -19,7 +18,7 @@ import { everyMs } from '../service/paced.ts';
 import type { Stage } from '../stage.ts';
 import { median } from '../statistics.ts';
 import { type Summary, summarizeRounds } from '../steps.ts';
-import { startProcess, type WorkerProcess } from '../worker-process.ts';
+import type { WorkerProcess } from '../worker-process.ts';
 
 const sides = ['today', 'released'] as const;
 
@@ -65,11 +64,9 @@ async function measureRound(
   entries: BySide<string>,
   sliceCount: number,
 ): Promise<Raw> {
-  const start = async (side: keyof typeof entries): Promise<WorkerProcess> => {
-    const source = join(children.folder, side);
-    const setup = { type: 'discover', source, leaseMs, entry: entries[side] } as const;
-    const all = await Promise.all([1, 2, 3].map(() => startProcess(setup, children)));
-    return (await formMesh(all)).voters[0] ?? assert.fail('The mesh has no voter');
+  const start = (side: keyof typeof entries): Promise<WorkerProcess> => {
+    const directory = join(children.folder, side);
+    return formMesh({ type: 'discover', directory, entry: entries[side] }, children);
   };
   const [today, released] = await Promise.all([start('today'), start('released')]);
   const callers = { today, released };
