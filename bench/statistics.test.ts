@@ -1,7 +1,7 @@
 /** The benchmark's statistics match their definitions. */
 
 import { describe, expect, test } from 'vitest';
-import { mediansOf } from './scale/raw.ts';
+import { mediansOf } from './raw.ts';
 import { jainIndex, maxOverMin, median, quantile } from './statistics.ts';
 
 describe('median', () => {

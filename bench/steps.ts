@@ -2,9 +2,9 @@
  * A round of a suite as a list of steps, and the summary of such rounds.
  */
 
-import { mediansOf, type Raw } from './scale/raw.ts';
-import { summaryTable } from './scale/report.ts';
+import { mediansOf, type Raw } from './raw.ts';
 import type { Stage } from './stage.ts';
+import { summaryTable } from './tables.ts';
 
 /** One load on one system. Its name is the prefix of its figures. */
 export interface Step {

@@ -4,7 +4,7 @@ import { projectRoot } from '../../test/support/project-root.ts';
 import { build, bundlePeer, lastRelease } from '../../test/support/released.ts';
 import type { Scenario } from '../../test/system/processes/job-comparison/scenarios.ts';
 import type { BatchFlags } from '../flags.ts';
-import { mediansOf, type Raw } from '../scale/raw.ts';
+import { mediansOf, type Raw } from '../raw.ts';
 import type { Stage } from '../stage.ts';
 import { ratio, type Step, type Summary, takeRound } from '../steps.ts';
 import { aligned, fixed } from '../text.ts';

@@ -6,7 +6,7 @@ import { startPostgres } from '../../test/support/postgres.ts';
 import type { Children } from '../children.ts';
 import type { LongHoldFlags } from '../flags.ts';
 import { freePorts } from '../ports.ts';
-import type { Raw } from '../scale/raw.ts';
+import type { Raw } from '../raw.ts';
 import type { Stage } from '../stage.ts';
 import { type Summary, summarizeRounds, takeRound } from '../steps.ts';
 import type { Orders, Setup, System } from './instance.ts';

@@ -2,7 +2,7 @@
  * The figures of the suite service: their ratios, and their tables.
  */
 
-import { mediansOf, type Raw } from '../scale/raw.ts';
+import { mediansOf, type Raw } from '../raw.ts';
 import { type Figure, ratio } from '../steps.ts';
 import { aligned, fixed } from '../text.ts';
 import type { Setting } from './names.ts';

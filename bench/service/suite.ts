@@ -5,7 +5,7 @@
 import { type Children, withChildren } from '../children.ts';
 import type { ServiceFlags } from '../flags.ts';
 import { direct } from '../ports.ts';
-import type { Raw } from '../scale/raw.ts';
+import type { Raw } from '../raw.ts';
 import type { Stage } from '../stage.ts';
 import { type Step, type Summary, summarizeRounds, takeRound } from '../steps.ts';
 import { missingFor, routedStarts, skippedLine, systemOf } from '../systems.ts';

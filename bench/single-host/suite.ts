@@ -9,16 +9,16 @@ import { build, bundlePeer, lastRelease } from '../../test/support/released.ts';
 import { production } from '../../test/system/processes/in-use.ts';
 import type { Latencies } from '../calls.ts';
 import { type Children, withChildren } from '../children.ts';
-import { formMesh } from '../discovery/instances.ts';
 import type { SingleHostFlags } from '../flags.ts';
 import { freshPrefix, spanOf } from '../measures/span.ts';
-import type { Raw } from '../scale/raw.ts';
-import { rawTable } from '../scale/report.ts';
+import type { Raw } from '../raw.ts';
 import { everyMs } from '../service/paced.ts';
 import type { Stage } from '../stage.ts';
 import { median } from '../statistics.ts';
 import { type Summary, summarizeRounds } from '../steps.ts';
+import { rawTable } from '../tables.ts';
 import type { WorkerProcess } from '../worker-process.ts';
+import { formMesh } from './instances.ts';
 
 const sides = ['today', 'released'] as const;
 

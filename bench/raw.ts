@@ -1,6 +1,6 @@
 /** The measurements of one round, by name. A suite calculates its figures from them. */
 
-import { median } from '../statistics.ts';
+import { median } from './statistics.ts';
 
 /** Names end with their unit. */
 export type Raw = Readonly<Record<string, number>>;

@@ -1,7 +1,7 @@
 /** Tables of medians, each with its range over the rounds. */
 
-import { aligned, fixed } from '../text.ts';
 import type { Raw } from './raw.ts';
+import { aligned, fixed } from './text.ts';
 
 /** What the figures are made of: the medians, and the range over the rounds. */
 export function rawTable(medians: Raw, rounds: readonly Raw[]): string {
