@@ -57,11 +57,20 @@ export async function run(
   }
 }
 
-/** @returns a new directory, which is removed when this process exits */
+const folders: string[] = [];
+
+/** @returns a new directory, which `removeFolders` removes, at the latest when the process exits */
 export function folderUntilExit(): string {
+  if (folders.length === 0) process.once('exit', removeFolders);
   const folder = mkdtempSync(join(tmpdir(), 'lockmesh-released-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  folders.push(folder);
   return folder;
+}
+
+/** Vitest kills its workers, so they emit no `exit` event. A test file calls this in `afterAll`. */
+export function removeFolders(): void {
+  process.off('exit', removeFolders);
+  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 }
 
 /** @returns a new directory with the files of the release */
