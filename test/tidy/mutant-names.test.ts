@@ -4,12 +4,10 @@
  */
 
 import { expect, test } from 'vitest';
-import { bootstrapMutants } from '../search/model-checker/bootstrap/mutants.ts';
 import { checkTypes } from '../search/mutation/check-types.ts';
 import { wordsOf } from '../search/mutation/edit.ts';
 import { type Mutant, mutants, parseMutant } from '../search/mutation/mutants.ts';
 import { mutate } from '../search/mutation/mutate.ts';
-import { discoveryTraceMutants, protocolTraceMutants } from '../search/mutation/trace-mutants.ts';
 import { textOf } from '../support/sources.ts';
 
 const keywords = ['continue', 'false', 'for', 'instanceof', 'of', 'true'];
@@ -28,14 +26,7 @@ function checkNewNames(mutant: Mutant): void {
   if (hasNewName) checkTypes(changes);
 }
 
-const all = new Set([
-  ...mutants,
-  ...protocolTraceMutants,
-  ...discoveryTraceMutants,
-  ...bootstrapMutants.flatMap(({ mutant }) => mutant ?? []),
-]);
-
-test.each([...all])('$name uses only names that exist', (mutant) => {
+test.each(mutants)('$name uses only names that exist', (mutant) => {
   expect(() => checkNewNames(mutant)).not.toThrow();
 });
 

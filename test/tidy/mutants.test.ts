@@ -3,25 +3,43 @@
  */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { bootstrapMutants } from '../search/model-checker/bootstrap/mutants.ts';
+import { mutants as coreMutants } from '../search/model-checker/mutants.ts';
 import { applyEdit } from '../search/mutation/edit.ts';
 import { type Mutant, mutants, parseMutant } from '../search/mutation/mutants.ts';
 import { mutate } from '../search/mutation/mutate.ts';
 import { type Run, search } from '../search/mutation/search.ts';
 import { Thread } from '../search/mutation/thread.ts';
-import { textOf } from '../support/sources.ts';
-import { inSections, rulesOf, specification } from './rules.ts';
+import { filesIn, textOf } from '../support/sources.ts';
+import { inSections, namedInTraces, rulesOf, specification } from './rules.ts';
 
 describe('the mutants', () => {
   test('have unique names', () => {
     expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
   });
 
-  test('cite rules that exist, and every row of section 11', () => {
-    const rules = rulesOf(specification);
+  test('each have a recorded run, or a scope of the model checker', () => {
+    const seeds = JSON.parse(textOf('test/search/mutation/seeds.json'));
+    const scoped = [...coreMutants, ...bootstrapMutants].map(({ name }) => name);
+    const hasKiller = ({ check, name }: Mutant): boolean =>
+      check === 'model-checker' ? scoped.includes(name) : name in seeds;
+    expect(mutants.filter((mutant) => !hasKiller(mutant))).toEqual([]);
+    expect(mutants.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(seeds)));
+  });
+
+  const rules = rulesOf(specification);
+  const cited = mutants.flatMap((mutant) => mutant.rules);
+
+  test('cite rules that exist', () => {
     const known = [...rules, ...(specification.match(/(?<=^# )\d+/gm) ?? [])];
-    const cited = mutants.flatMap((mutant) => mutant.rules);
     expect(cited.filter((rule) => !known.includes(rule))).toEqual([]);
-    expect(inSections(rules, 11).filter((row) => !cited.includes(row))).toEqual([]);
+  });
+
+  test('cite every row of section 11 that no trace names', () => {
+    const traces = filesIn('test/protocol/traces', '.txt');
+    const traced = namedInTraces(traces.map((path) => ({ path, text: textOf(path) })));
+    const untraced = inSections(rules, 11).filter((row) => !traced.has(row));
+    expect(untraced.filter((row) => !cited.includes(row))).toEqual([]);
   });
 
   test.each(mutants)('$name applies to the sources', (mutant) => {

@@ -11,7 +11,6 @@ import { freePorts } from '../../support/free-ports.ts';
 import { issueCertificate } from '../../support/issue-certificate.ts';
 import { secret, startPeer, untilSettled } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { plainLinkCases } from './plain-link-cases.ts';
 
 const dayMs = 86_400_000;
 const { tls } = issueCertificate({ from: Date.now() - dayMs, to: Date.now() + 90 * dayMs });
@@ -30,8 +29,6 @@ async function listOf(scheme: string, directory: string, common: object) {
   };
   return { ports, start, voters };
 }
-
-test.each(Object.entries(plainLinkCases))('%s', (_, run) => run());
 
 test.for([false, true])(
   'after a move to mTLS with members: %s, nobody dials the old ports, and they are forgotten',

@@ -11,12 +11,28 @@ import type { PeerOptions } from '../../../src/peer/api/options.ts';
 import { messageOf } from '../../../src/peer/api/thrown-values.ts';
 import { Log } from '../../../src/peer/events/log.ts';
 import { resolveOptions } from '../../../src/peer/options/resolve-options.ts';
+import { fromWinston } from '../../../src/peer/options/winston.ts';
 import { RateLimit } from '../../../src/peer/runtime/rate-limit.ts';
 import { errorOf, warningsOf } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
-import { loggingCases } from './logging-cases.ts';
 
-test.each(Object.entries(loggingCases))('%s', (_, run) => run());
+test.each([
+  ['a signature in a URL', 'GET /a?sig=sesame&b=1', 'GET /a?sig=…&b=1'],
+  ['a token in a command', 'API_TOKEN=sesame sync', 'API_TOKEN=… sync'],
+])('%s is redacted', (_, message, expected) => {
+  expect(messageOf(new Error(message))).toBe(expected);
+});
+
+test.each([
+  ['a warning uses the closest winston level', 'warn', ['emerg', 'warning'], ['warning']],
+  ['a warning reaches winston with unknown levels', 'warn', ['high', 'low'], ['high']],
+  ['a debug line is never promoted', 'debug', ['error', 'warn', 'info'], []],
+])('%s', (_, level, names, expected) => {
+  const levels = Object.fromEntries(names.map((name, rank) => [name, rank]));
+  const written: string[] = [];
+  fromWinston({ levels, log: (entry) => written.push(entry.level) })[level]({}, 'Careful');
+  expect(written).toEqual(expected);
+});
 
 describe('Log', () => {
   test('adds its own fields, such as the peer id, to each line', () => {

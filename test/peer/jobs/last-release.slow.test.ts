@@ -10,10 +10,10 @@ import { answered, observable } from '../../support/observed-mesh.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { lastRelease, unpack } from '../../support/released.ts';
 import { openPeer, voterOptions, World } from '../../support/world.ts';
-import { play } from './interval-cases.ts';
 import { due, JobWorld } from './job-world.ts';
 import { dayMs } from './recorded-job.ts';
 import { scheduleOn } from './schedule-on.ts';
+import { play } from './timed-calls.ts';
 
 const ids = [...'abc'];
 let openOld: typeof openPeer;

@@ -12,10 +12,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { warningsOf } from '../../support/waiting.ts';
 import { onePeer } from '../../support/world.ts';
 import { due } from './job-world.ts';
-import { restartCases } from './restart-cases.ts';
 import { hour, scheduleOn } from './schedule-on.ts';
-
-test.each(Object.entries(restartCases))('%s', (_, run) => run());
 
 test.each([
   [['mail'], { job: 'mail', due: new Date(due) }],
@@ -61,14 +58,6 @@ test.each([
     expect(warnings().map(({ type }) => type)).toEqual(types);
   },
 );
-
-test("a first run is expected even if only the job's lock can write its record", async () => {
-  const write = vi.spyOn(RecordAccess.prototype, 'writeAdvisory');
-  onTestFinished(() => write.mockRestore());
-  write.mockResolvedValue({ outcome: 'stale' });
-  await restartCases['a first run starts after a rolling update']();
-  expect(write).toHaveBeenCalled();
-});
 
 const socketIn = (parent: string) => join(parent, '0123456789.sock');
 

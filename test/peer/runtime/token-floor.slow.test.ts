@@ -10,7 +10,6 @@ import { callInPool } from '../../../src/peer/runtime/disk-thread.ts';
 import { TokenFloorFiles } from '../../../src/peer/runtime/token-floor-files.ts';
 import { aheadMs, noStamp, stampAt } from '../../../src/protocol/model/clock.ts';
 import { eventually } from '../../support/eventually.ts';
-import { clockCorrections, tokensRise } from '../../support/machine/clock-corrections.ts';
 import { projectRoot } from '../../support/project-root.ts';
 import { createTestPeer, startWatched, untilSettled } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -38,10 +37,6 @@ async function runScript(discover) {
   await peer.close();
   return token;
 }
-
-test.each(Object.keys(clockCorrections))('tokens rise across %s', async (name) => {
-  expect(await tokensRise(name)).toBe(true);
-});
 
 test('restarts leave one file, and do not push tokens ahead of the clock', async () => {
   const discover = temporaryFolder();

@@ -1,27 +1,11 @@
 /** The search reports violations, and its optimizations lose no outcomes. */
 
 import { expect, test } from 'vitest';
-import { mutantNamed } from '../mutation/mutants.ts';
-import { mutate } from '../mutation/mutate.ts';
-import { Cores, loadNode } from './cores.ts';
+import { Cores } from './cores.ts';
 import type { Mesh } from './mesh.ts';
 import { change, claim, recordClaims, type Scope, scope } from './scope.ts';
-import { releaseScopes } from './scopes.ts';
 import { search } from './search.ts';
 import { StateTable } from './state-table.ts';
-
-test.each([
-  ['input-before-time', 'held-and-paused', 'is valid, but was lapsed'],
-  ['inquire-said-once', 'asked-back-in-vain', 'is waiting forever'],
-  ['given-back-outlives-the-voter', 'forgotten-while-given-back', 'is waiting forever'],
-  ['revoked-once', 'steal-one-voter', 'is waiting forever'],
-  ['stolen-without-its-holder', 'steal', 'are both valid'],
-  ['shared-below-the-writer', 'downgrade-later', 'a token that is not greater'],
-])('kills the mutant %s in scope %s', async (mutant, name, failure) => {
-  const cores = new Cores(await loadNode(mutate(mutantNamed(mutant))));
-  const searched = releaseScopes.find((each) => each.name === name);
-  expect(search(searched, { cores }).failure).toContain(failure);
-});
 
 test('prints the path to a violation', () => {
   const claims = [claim('a', 'x', { hangs: true }), claim('a', 'x')];

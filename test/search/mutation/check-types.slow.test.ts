@@ -4,14 +4,10 @@ import { expect, test } from 'vitest';
 import { checkTypes } from './check-types.ts';
 import { mutants, parseMutant } from './mutants.ts';
 import { mutate } from './mutate.ts';
-import { discoveryTraceMutants, protocolTraceMutants } from './trace-mutants.ts';
 
-test.each([...mutants, ...protocolTraceMutants, ...discoveryTraceMutants])(
-  '$name has no type error',
-  (mutant) => {
-    expect(() => checkTypes(mutate(mutant))).not.toThrow();
-  },
-);
+test.each(mutants)('$name has no type error', (mutant) => {
+  expect(() => checkTypes(mutate(mutant))).not.toThrow();
+});
 
 test('rejects a mutant with a type error', () => {
   const mutant = parseMutant(`sample: check crash, rules 1

@@ -1,6 +1,5 @@
 /**
  * Cases in which a holder's work may still be running, so its locks must not be freed (rule 13.16).
- * Each case name is also the check name of a mutant.
  */
 
 import assert from 'node:assert/strict';
@@ -66,8 +65,8 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
  * After the case, another holder is killed. When the voter has taken over that later lock, it has
  * had the time to take over `x`, too.
  */
-export async function keepsLock(name: string, build?: string): Promise<boolean> {
-  await using machine = new Machine(build);
+export async function keepsLock(name: string): Promise<boolean> {
+  await using machine = new Machine();
   if (name.endsWith('on macOS')) machine.system = 'macOS';
   const voter = await machine.start();
   await (unprovenEnds[name] ?? assert.fail(`No case is named ${name}`))(machine);

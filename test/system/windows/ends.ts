@@ -18,7 +18,7 @@ import { until } from '../../support/until.ts';
 
 export type MachineCases = Readonly<Record<string, (machine: Machine) => Promise<void>>>;
 
-export const secondMesh = 'Split brain: a peer bootstrapped a separate mesh';
+const secondMesh = 'Split brain: a peer bootstrapped a separate mesh';
 
 export const ends: MachineCases = {
   async 'the kill of a member, and of the only voter, frees its lock'(machine) {

@@ -1,14 +1,13 @@
-/** `play.ts STORY [BUILD]`. When this process exits, Windows also terminates its children. */
+/** `play.ts STORY`. When this process exits, Windows also terminates its children. */
 
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import { Machine } from '../../support/machine/machine.ts';
 import { cases } from './cases.ts';
 
-const [name = '', build] = process.argv.slice(2);
+const [name = ''] = process.argv.slice(2);
 assert.equal(process.platform, 'win32');
 {
-  await using machine = new Machine(build && resolve(build));
+  await using machine = new Machine();
   // No case may leave files in the user's own directories.
   Object.assign(process.env, { USERPROFILE: machine.folder, TEMP: machine.folder });
   await (cases[name] ?? assert.fail(`No case is named ${name}`))(machine);

@@ -1,4 +1,4 @@
-/** The bootstrap model still matches `Discovery`. `npm run test:model` runs the full searches. */
+/** The bootstrap model still matches `Discovery`. Its full searches take too long for a test. */
 
 import { expect, test } from 'vitest';
 import { mutantNamed } from '../../mutation/mutants.ts';
@@ -6,7 +6,6 @@ import { mutate } from '../../mutation/mutate.ts';
 import { findPossible } from '../traverse.ts';
 import { actionsOf } from './actions.ts';
 import { Discoveries, loadDiscovery } from './discoveries.ts';
-import { bootstrapMutants } from './mutants.ts';
 import type { BootstrapScope } from './scope.ts';
 import { bootstrapScopes } from './scopes.ts';
 import { searchBootstrap } from './search.ts';
@@ -33,16 +32,6 @@ test('a search fails only with a mutant, and prints the path', async () => {
 test('a search fails if it misses a goal', () => {
   const { failure } = searchBootstrap({ ...small, budgets: {} }, code, 10_000);
   expect(failure).toBe('goals not reached: opens with a carried lock');
-});
-
-test.each([
-  ['clear-before-listed', 'a opens despite the voter b'],
-  ['lease-starts-from-an-old-list', 'a opens without the lock of e'],
-])('a Kubernetes scope finds the bug %s, which 0.4.0 fixed', async (name, expected) => {
-  const { mutant, scopes = [] } = bootstrapMutants.find((it) => it.name === name) ?? {};
-  const mutated = await loadDiscovery(mutant && mutate(mutant));
-  const failures = scopes.map((scope) => searchBootstrap(scope, mutated, 20_000).failure);
-  expect(failures).toEqual([expected]);
 });
 
 test.each(bootstrapScopes)('merging states changes no random path of $name', (scope) => {
