@@ -14,6 +14,12 @@ export interface SourceAnswer extends LookUpResult {
   readonly pods?: readonly Pod[] | undefined;
 }
 
+/** Receives the errors after which other peers could wrongly conclude that this one has exited. */
+export interface ExitProofWatcher {
+  onNoLivenessFile(error: unknown): void;
+  onUnmarkedSocket(error: unknown): void;
+}
+
 /**
  * A source of addresses. An address is the part of a URL after `ws://`: `10.0.0.1:7400`,
  * `[fd00::1]:7400` or the name of a socket file.
@@ -41,6 +47,8 @@ export interface DiscoverySource {
   readonly isHidden?: boolean;
   /** Whether other peers can rely on `hasProvablyExited` to detect this process's exit. */
   readonly offersExitProof?: boolean;
+  /** Call it before the peer listens. */
+  watchExitProof?(watcher: ExitProofWatcher): void;
   /**
    * Resolves to whether the socket file refuses connections and its owner has left no work running.
    * Never rejects.

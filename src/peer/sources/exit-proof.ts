@@ -23,7 +23,7 @@ export interface ExitProof {
   /** Returns the state of the file's owner. The result is meaningful only after a failed dial. */
   ownerOf(socket: string): 'runs' | 'ended' | 'unknown';
   /** Creates or restores this peer's liveness file. Never throws. */
-  keep?(socket: string): void;
+  keep?(socket: string, onError: (error: unknown) => void): void;
   /** Removes this peer's liveness file when the peer stops listening. */
   release?(socket: string): void;
   /**
@@ -67,7 +67,7 @@ export class LivenessFiles implements ExitProof {
   }
 
   /** Recreates a missing liveness file, because macOS deletes old files in /tmp and $TMPDIR. */
-  keep(socket: string): void {
+  keep(socket: string, onError: (error: unknown) => void): void {
     const path = livenessPathOf(socket);
     if (this.#ignoresLocks || (this.#file !== null && existsSync(path))) return;
     // The kernel creates a file before locking it. Under its final name, the unlocked file would
@@ -79,13 +79,14 @@ export class LivenessFiles implements ExitProof {
       unused = openSync(temporary, O_CREAT | O_RDWR | O_NONBLOCK | exclusiveLock, 0o600);
       const code = tryLock(temporary);
       this.#ignoresLocks = code === null;
-      if (code !== 'EAGAIN') return;
+      if (code !== 'EAGAIN') return onError(lockTestError(code));
       renameSync(temporary, path);
       [this.#file, unused] = [unused, this.#file];
     } catch (error) {
       // These two codes mean that locks are unsupported. After any other error, the next call
       // retries.
       this.#ignoresLocks = codeOf(error) === 'ENOTSUP' || codeOf(error) === 'EINVAL';
+      onError(error);
     } finally {
       remove(temporary);
       if (unused !== null) closeSync(unused);
@@ -127,6 +128,11 @@ function tryLock(path: string): unknown {
   } catch (error) {
     return codeOf(error);
   }
+}
+
+function lockTestError(code: unknown): Error {
+  if (code === null) return new Error('the disk or the JavaScript runtime ignores file locks');
+  return Object.assign(new Error(`the test of the file lock failed with ${code}`), { code });
 }
 
 function remove(path: string): void {

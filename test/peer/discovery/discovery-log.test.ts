@@ -2,13 +2,15 @@
 
 import { expect, test, vi } from 'vitest';
 import { DiscoveryLog } from '../../../src/peer/discovery/discovery-log.ts';
+import { Warnings } from '../../../src/peer/events/warnings.ts';
 
 function open() {
   const clock = { now: 1_000_000 };
   const warn = vi.fn();
   const runtime = { monotonic: () => clock.now, wall: () => clock.now };
   const source = { kind: 'kubernetes', selector: 'app=billing', port: 7400 } as const;
-  return { clock, warn, log: new DiscoveryLog({ runtime, warnings: { warn } } as never, source) };
+  const warnings = new Warnings({ write() {} }, { emit: warn }, runtime.monotonic);
+  return { clock, warn, log: new DiscoveryLog({ runtime, warnings } as never, source) };
 }
 
 test('voters in one availability zone warn once, and not during a rolling update', () => {

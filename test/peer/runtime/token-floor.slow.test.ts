@@ -147,19 +147,17 @@ test('a file whose name is no token is ignored', async () => {
   expect(aheadMs(await runScript(discover), Date.now())).toBeLessThanOrEqual(0);
 });
 
-test('a disk that takes no writes costs no grant, and is logged once', async () => {
+test('a disk that takes no writes costs no grant, and causes one warning', async () => {
   const full = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
   const create = vi.spyOn(fs.promises, 'appendFile').mockRejectedValue(full);
   onTestFinished(() => create.mockRestore());
-  const logger = { debug() {}, info() {}, warn: vi.fn(), error: vi.fn() };
-  const peer = await createTestPeer({ discover: temporaryFolder(), logger });
+  const { peer, warnings } = await startWatched({ discover: temporaryFolder() });
   await eventually(async () => {
     await tokenFrom(peer);
     expect(create.mock.calls.length).toBeGreaterThan(2);
   });
-  expect(logger.warn.mock.calls.map(([, message]) => message)).toEqual([
-    expect.stringMatching(/^Cannot keep the latest fencing token in .*no space left on device/),
-  ]);
+  const message = expect.stringMatching(/^Cannot keep the latest fencing token in .*no space left/);
+  expect(warnings).toEqual([{ type: 'token-floor', message, cause: full }]);
 });
 
 test('no write follows close(), so that the caller can remove the directory', async () => {
