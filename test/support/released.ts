@@ -30,8 +30,8 @@ export const lastRelease: Release & { readonly version: string } = {
   version: '0.9.0',
 };
 
-/** The newest release whose wire version the current code refuses: 0.7.2. */
-export const refusedRelease: Release = { commit: 'eb30bfa1', cli: 'src/tools/cli/main.ts' };
+/** The newest release whose wire version the current code refuses: 0.8.0. */
+export const refusedRelease: Release = { commit: '76cbc89c', cli: 'src/tools/cli/main.ts' };
 
 /** How much of the output of a failed program is shown. */
 const linesMax = 40;

@@ -107,7 +107,7 @@ function shifted(report: PeerReport, ms: number): PeerReport {
     links: report.links.map(shiftSince),
     refusals: report.refusals.map(shiftAt),
     events: report.events.map(shiftAt),
-    ...(report.departures && { departures: report.departures.map(shiftAt) }),
+    departures: report.departures.map(shiftAt),
     stalls: report.stalls.map(shiftAt),
   };
 }

@@ -73,7 +73,7 @@ export function isNewVoter({ id, since }: VoterStatus, report: MeshReport): bool
 /** Returns the lost peers that the latest results for the addresses may not reflect yet. */
 function recentlyLost(report: MeshReport): string[] {
   const departures = reportingPeers(report)
-    .flatMap((peer) => peer.report.departures ?? [])
+    .flatMap((peer) => peer.report.departures)
     .filter(({ at }) => report.at - at < staleResponseMs);
   // A process that exits right after close() may reset some of its connections.
   const closed = departures.flatMap(({ graceful, peer }) => (graceful ? peer : []));

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { findInPages, hasTime } from '../../../src/peer/jobs/singletons/due-times.ts';
-import { contentOf, dayMs, readJobRecord } from '../../../src/peer/jobs/singletons/job-record.ts';
+import { dayMs, readJobRecord } from '../../../src/peer/jobs/singletons/job-record.ts';
 import type { StoredRecord } from '../../../src/protocol/model/record.ts';
 import { due } from './job-world.ts';
 
@@ -21,9 +21,4 @@ test('a time does not run if it may have been dropped, whatever the reason', asy
   const pages = { wall: due, keepMs: dayMs, access: async () => '' };
   expect(await findInPages(record, due - 1, pages)).toBe('no-room');
   expect(await findInPages(record, due + 1, pages)).toBe('new');
-});
-
-test('a record is written with the horizon 0, so that wire version 4 skips no time', () => {
-  const { value } = contentOf(read({ ranges: [], horizon: due, unlisted: 6 }), 0);
-  expect(JSON.parse(value)).toMatchObject({ horizon: 0 });
 });

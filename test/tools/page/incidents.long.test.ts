@@ -174,7 +174,7 @@ test('one voter that reports departures is enough to show a crash', async () => 
   const overview = await look((mesh) => {
     const peers = mesh.peers.map((peer) => {
       if (peer.id === 'c' || peer.report === null) return peer;
-      return { ...peer, report: { ...peer.report, departures: undefined } };
+      return { ...peer, report: { ...peer.report, departures: [] } };
     });
     return { ...mesh, peers };
   });

@@ -220,8 +220,8 @@ describe.concurrent('lockmesh doctor', { timeout: 120_000 }, () => {
   });
 
   test.for([
-    [3, 'mend', 'Upgrade lockmesh on c to 0.8.0 first.'],
-    [6, 'what', 'is too old. Upgrade all old instances to lockmesh 0.8.0 first'],
+    [4, 'mend', 'Upgrade lockmesh on c to 0.9.0 first.'],
+    [7, 'what', 'is too old. Upgrade all old instances to lockmesh 0.9.0 first'],
   ] as const)('finds a voter that has only protocol %d', async ([version, key, text], { mesh }) => {
     await mesh.startReady('a', 'b');
     await mesh.start('c', { library: mesh.libraryOfProtocol(version) });
