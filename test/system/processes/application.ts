@@ -75,11 +75,6 @@ export class Application {
     return this.#context.peer.status();
   }
 
-  cpuMs(): number {
-    const { user, system } = process.cpuUsage();
-    return (user + system) / 1_000;
-  }
-
   heap(): number {
     globalThis.gc?.();
     return process.memoryUsage().heapUsed;
@@ -94,7 +89,6 @@ export class Application {
     this.#kinds = Object.entries(kinds).filter(([kind]) => !without.includes(kind));
     const { parent, peer, setup } = this.#context;
     this.#isWorking = true;
-    // An idle process has no such timer, because benchmarks measure its processor time.
     this.#unwatchStalls ??= watchStalls((stall) => parent.report({ type: 'stall', stall }));
     for (let caller = 0; caller < callers; caller++) this.#repeat(() => this.#call());
     this.#repeat(() => this.#holdHome());
@@ -270,6 +264,14 @@ export class Application {
       single('frequent', 1),
       single('rare', 6),
     ];
+  }
+
+  /** Schedules a job for every second. */
+  schedule(): void {
+    const { parent, peer } = this.#context;
+    peer.schedule('scheduled', '* * * * * *', ({ due }) => {
+      parent.report({ type: 'fire', key: `scheduled ${due.getTime() / 1_000}` });
+    });
   }
 
   /** Calls `count` jobs in one turn of the event loop. @returns the jobs that this peer has run */

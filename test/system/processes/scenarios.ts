@@ -139,6 +139,34 @@ export const scenarios: readonly MeshCase[] = [
       requireSingleFires(mesh);
     },
   },
+  {
+    name: 'a rolling restart fails no call, and a schedule runs each occurrence once',
+    isDirect: true,
+    options: { lease: 10_000 },
+    run: async (mesh) => {
+      const serve = async (name: string): Promise<void> => {
+        await mesh.dispatch(name, 'forbid', 'ERR_LOCK_LOST', 'ERR_NO_QUORUM');
+        await mesh.dispatch(name, 'work', 2);
+        await mesh.dispatch(name, 'schedule');
+      };
+      await Promise.all(mesh.names.map(serve));
+      const first = Math.ceil(Date.now() / 1_000);
+      for (const name of mesh.names) {
+        await sleep(1_000);
+        await mesh.close(name, mesh.lease);
+        await mesh.start(name);
+        await serve(name);
+      }
+      const length = Math.ceil(Date.now() / 1_000) - first + 1;
+      const due = Array.from({ length }, (_, at) => `scheduled ${first + at}`);
+      await mesh.until('all occurrences ran', () =>
+        due.every((key) => mesh.record.fires.includes(key)),
+      );
+      await mesh.dispatchAll('rest');
+      requireSingleFires(mesh);
+      assert.deepEqual(mesh.record.losses, []);
+    },
+  },
 ];
 
 /** All kinds of call at once, in a mesh without faults: no lock, link or memory may be lost. */

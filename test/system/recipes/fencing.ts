@@ -35,6 +35,7 @@ export function fenceInPostgres(): Promise<void> {
     return withDatabase(recipes, postgres, async (database) => {
       const setUp = await database.connect();
       await protectsRow(setUp, onRow(mark), onRow(write));
+      assert.deepEqual((await setUp(mark, [1, newer])).rows, [{ state: 'paid' }]);
       await setUp(sqlAfter('To protect inserts').join(''));
       await protectsInserts(database, async (query, token) => {
         await query("BEGIN; SET LOCAL lock_timeout = '50s'"); // as in MariaDB, so a failure ends
