@@ -79,7 +79,6 @@ test('in single-host mode, a peer with a wrong secret causes no split brain', as
   expect([lock.held, foundedAt(odd)]).toEqual([true, null]);
 });
 
-// More peers need a process each, as in `npm run test:faults -- --suite crowd`.
 test('20 peers that start together in one directory all get a lock, with no refusals', async () => {
   const discover = temporaryFolder();
   const all = await Promise.all(times(20, () => startWatched({ discover })));

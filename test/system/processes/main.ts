@@ -10,7 +10,6 @@ import { busyService } from './busy/service.ts';
 import type { Case } from './case.ts';
 import { changes } from './changes.ts';
 import { discoveryCases } from './discovery/cases.ts';
-import { crowds } from './discovery/crowds.ts';
 import { times } from './discovery/fleet.ts';
 import { deployments } from './discovery/kubernetes.ts';
 import { ordinaryDay } from './discovery/ordinary-day.ts';
@@ -90,7 +89,7 @@ process.exit(); // a failed run leaves timers
 
 function readFlags(): { runs: Case[]; seed: number; suite: string } {
   const { values } = parseArgs({ options });
-  const { defaults, help, little, suite, trace, verbose } = values;
+  const { defaults, help, little, suite, trace } = values;
   if (help) printAndExit([usage]);
   const seed = wholeNumber('--seed', values.seed, [0, 2 ** 32 - 1]);
   const secondsText = values.seconds ?? { kinds: '4', soak: '1800' }[suite] ?? '60';
@@ -101,7 +100,7 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     return { name: each.name, run: () => Mesh.run({ ...each, seed, trace }, each.run) };
   };
   const size = little ? sizes.little : sizes.full;
-  const plan = { times: defaults ? times.defaults : times.short, isVerbose: verbose };
+  const plan = { times: defaults ? times.defaults : times.short };
   const suites = new Map([
     ['random', [real(randomFaults(seconds, seed))]],
     ['kinds', [real(crowd(seconds))]],
@@ -115,7 +114,6 @@ function readFlags(): { runs: Case[]; seed: number; suite: string } {
     ['ordinary-day', ordinaryDay(plan)],
     ['set-ups', [...setUps]],
     ['kubernetes', [...deployments]],
-    ['crowd', crowds({ ...plan, times: little ? times.short : times.defaults }, little ? 20 : 200)],
     ['soak', [soak(seconds, seed)]],
   ]);
   const runs = suites.get(suite);

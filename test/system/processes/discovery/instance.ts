@@ -1,7 +1,6 @@
 /** One instance in a fleet. An uncaught error terminates the process, which fails the run. */
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { PeerOptions } from 'lockmesh';
@@ -11,8 +10,6 @@ import { type Load, Probe } from './probe.ts';
 /** The argument of the process. */
 export interface Setup {
   readonly options: PeerOptions;
-  /** If set, `discover` is a function that reads the addresses from this file. */
-  readonly listFile: string | null;
   /** If set, the instance registers its address in this PostgreSQL database. */
   readonly registry: { readonly url: string; readonly ttl: number | undefined } | null;
   readonly address: string;
@@ -22,16 +19,14 @@ export interface Setup {
   readonly load: Load;
   /** How long a light load needs its lock after SIGTERM. */
   readonly drainMs: number;
-  readonly isVerbose: boolean;
 }
 
 const setup: Setup = JSON.parse(process.argv[2] ?? '');
-const { options, listFile, logbook, library, load, drainMs, isVerbose } = setup;
+const { options, logbook, library, load, drainMs } = setup;
 const { createPeer }: typeof import('lockmesh') = await import(library);
-const logger = isVerbose && (await import('pino')).pino();
-const discover = listFile === null ? options.discover : () => addressesIn(listFile);
 const registration = setup.registry && (await registerIn(setup.registry));
-const peer = await createPeer({ ...options, discover: registration?.discover ?? discover, logger });
+const discover = registration?.discover ?? options.discover;
+const peer = await createPeer({ ...options, discover, logger: false });
 peer.on('close', (error) => assert.ifError(error));
 // The process then ends by itself, unless the closed peer has left a timer or a socket.
 process.once('SIGTERM', () => peer.close({ drain: drainMs + 10_000 }).then(registration?.leave));
@@ -54,8 +49,4 @@ async function registerIn({ url, ttl }: NonNullable<Setup['registry']>) {
     address: setup.address,
     ttl,
   });
-}
-
-function addressesIn(file: string): string[] {
-  return (readFileSync(file, 'utf8').match(/^\S+/gm) ?? []).map((ip) => `${ip}:7400`);
 }

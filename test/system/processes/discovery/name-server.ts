@@ -32,11 +32,6 @@ export class NameServer {
     [this.#origin, this.#cache] = servers;
   }
 
-  /** Has the records, in the format of /etc/hosts. */
-  get file(): string {
-    return join(this.#site.folder, 'records');
-  }
-
   list(...addresses: readonly string[]): void {
     for (const address of addresses) this.#addresses.add(address);
     this.#publish();
@@ -55,7 +50,7 @@ export class NameServer {
 
   #publish(): void {
     const lines = [...this.#addresses].map((address) => `${address} ${this.#name}.${domain}\n`);
-    renameSync(this.#site.write('next', lines.join('')), this.file);
+    renameSync(this.#site.write('next', lines.join('')), join(this.#site.folder, 'records'));
     this.#origin.kill('SIGHUP');
   }
 }

@@ -55,7 +55,7 @@ export type News =
 export type Entry = News & { readonly at: number };
 
 /** The method of the probe that an instance calls. */
-export type Load = 'idle' | 'jobs' | 'light' | 'mixed' | 'shortLocks' | 'watch' | 'work';
+export type Load = 'jobs' | 'light' | 'mixed' | 'shortLocks' | 'watch' | 'work';
 
 /** The interval of the `jobs` load. A bootstrap fits between two of its runs. */
 export const jobIntervalMs = 30_000;
@@ -94,12 +94,6 @@ export class Probe {
         this.#stoppedAt = now();
       });
     }
-  }
-
-  /** Takes one lock, and then only reports its view, so rarely that the processor time is small. */
-  async idle(): Promise<void> {
-    setInterval(() => this.#look(), 2_000).unref();
-    await this.#hold(await this.#peer.acquire(`home of ${this.#pid}`), () => false);
   }
 
   /** Takes no locks, and only reports its view. */
