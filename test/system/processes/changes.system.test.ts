@@ -9,10 +9,15 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Span } from './losses.ts';
-import type { Mesh, MeshCase } from './mesh.ts';
+import { test } from 'vitest';
+import { requireSingleFires } from './fires.ts';
+import { longestGap, type Span } from './losses.ts';
+import { Mesh, type Plan } from './mesh.ts';
 import { now } from './messages.ts';
-import { requireSingleFires } from './scenarios.ts';
+import { chooseSeed, isFull } from './settings.ts';
+
+const seed = chooseSeed();
+const count = isFull ? 100 : 10;
 
 /** Longer than the pauses of a busy machine. */
 const lease = 20_000;
@@ -44,37 +49,37 @@ interface Step {
 /** Some peers learn of a change after its proposer. So the measurement goes on for this time. */
 const afterMs = 100;
 
-export function changes(count: number): MeshCase {
-  return {
-    name: `${count} changes, between processes with 45 callers each`,
+test(`${count} changes lose no lock, with 45 callers in each process (SEED=${seed})`, async () => {
+  const plan: Plan = {
     members,
     isDirect: true,
     options: { lease },
     patienceMs: 120_000,
+    seed,
     start: () => ({ hasUniqueIds: true }),
-    run: async (mesh) => {
-      const changer = new Changer(mesh);
-      await mesh.dispatch('m', 'take', 'x');
-      mesh.post('n', 'take', 'x');
-      await Promise.all(mesh.names.map((name) => work(mesh, name)));
-      await mesh.dispatch('m', 'pulse', 'pulse', 2);
-      for (let epoch = 1; epoch <= count; epoch++) {
-        await changer.change(epoch);
-        assert.deepEqual(await mesh.dispatch('m', 'look'), { held: 1, aborted: 0 });
-        if (epoch % cycle.length === 0) console.log(`${epoch} changes are done`);
-      }
-      await changer.finish();
-      await mesh.dispatch('m', 'release');
-      await mesh.until('n holds x', async () => (await mesh.dispatch('n', 'look')).held === 1);
-      mesh.record.printCalls();
-      changer.printGaps();
-      assert.deepEqual(mesh.record.losses, []);
-      assert.deepEqual(mesh.record.incidents, []);
-      assert.deepEqual(mesh.record.neverGranted(), []);
-      requireSingleFires(mesh);
-    },
   };
-}
+  await Mesh.run(plan, async (mesh) => {
+    const changer = new Changer(mesh);
+    await mesh.dispatch('m', 'take', 'x');
+    mesh.post('n', 'take', 'x');
+    await Promise.all(mesh.names.map((name) => work(mesh, name)));
+    await mesh.dispatch('m', 'pulse', 'pulse', 2);
+    for (let epoch = 1; epoch <= count; epoch++) {
+      await changer.change(epoch);
+      assert.deepEqual(await mesh.dispatch('m', 'look'), { held: 1, aborted: 0 });
+      if (epoch % cycle.length === 0) console.log(`${epoch} changes are done`);
+    }
+    await changer.finish();
+    await mesh.dispatch('m', 'release');
+    await mesh.until('n holds x', async () => (await mesh.dispatch('n', 'look')).held === 1);
+    mesh.record.printCalls();
+    changer.printGaps();
+    assert.deepEqual(mesh.record.losses, []);
+    assert.deepEqual(mesh.record.incidents, []);
+    assert.deepEqual(mesh.record.neverGranted(), []);
+    requireSingleFires(mesh);
+  });
+});
 
 async function work(mesh: Mesh, name: string): Promise<void> {
   await mesh.dispatch(name, 'forbid', 'ERR_LOCK_LOST', 'ERR_NO_QUORUM');
@@ -158,12 +163,4 @@ class Changer {
     await work(this.#mesh, id);
     return [id, url];
   }
-}
-
-/** The longest time between two grants that overlaps the span. */
-export function longestGap(grants: readonly number[], { from, to }: Span): number {
-  return grants.reduce((longest, at, index) => {
-    const before = grants[index - 1] ?? at;
-    return at > from && before < to ? Math.max(longest, at - before) : longest;
-  }, 0);
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { InUseDirectory } from '../../../src/peer/runtime/in-use-lists.ts';
 
-/** Without this, the processes of an npm test script count as development, and list no locks. */
+/** Without this, the processes that a test starts count as development, and list no locks. */
 export const production = { NODE_ENV: 'production' } as const;
 
 /** A list is renewed every second, and a busy process renews it up to a second late. */

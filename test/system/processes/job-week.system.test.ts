@@ -24,12 +24,12 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'vitest';
 import { defaultRetryDelayMs } from '../../../src/peer/jobs/schedules/next-step.ts';
 import { JobService } from '../../support/machine/job-service.ts';
-import type { Case } from './case.ts';
-import { withCleanUp } from './clean-up.ts';
+import { removeAtExit } from '../../support/remove-at-exit.ts';
 
 /** Begins just before the due time, with `count` ready instances. */
 type Night = (service: JobService, count: number) => Promise<void>;
@@ -111,21 +111,16 @@ function outage(how: 'close' | 'kill', ms: number): Night {
   };
 }
 
-export function jobWeek(count: number): Case {
-  return {
-    name: `a week of the manual's job on ${count} ${count === 1 ? 'instance' : 'instances'}`,
-    run: () => {
-      // In /tmp, because the path of a socket must be short.
-      const directory = mkdtempSync('/tmp/lockmesh-');
-      return withCleanUp(
-        () => rmSync(directory, { recursive: true, force: true }),
-        () => JobService.run(directory, (service) => playWeek(service, count)),
-      );
-    },
-  };
+for (const count of [1, 2]) {
+  const instances = count === 1 ? 'one instance' : 'two instances';
+  test.concurrent(`the manual's job completes once in each night, on ${instances}`, async () => {
+    // In /tmp, because the path of a socket must be short.
+    const directory = removeAtExit(mkdtempSync('/tmp/lockmesh-'));
+    await JobService.run(directory, (service) => playWeek(service, count));
+  });
 }
 
-async function playWeek(service: JobService, count: number): Promise<string> {
+async function playWeek(service: JobService, count: number): Promise<void> {
   const { options, when } = service.job;
   const retryDelay = (options.retryDelay ?? defaultRetryDelayMs) / speedup;
   service.job = { when, options: { ...options, retryDelay } };
@@ -148,5 +143,4 @@ async function playWeek(service: JobService, count: number): Promise<string> {
   const summary = `${completed} completed, ${repeated} repeated, ${lost} lost`;
   const details = results.map(({ name, runs }) => `${runs} completed: ${name}`);
   assert(completed === 8 && repeated === 0, [summary, ...details, ...service.warnings].join('\n'));
-  return summary;
 }

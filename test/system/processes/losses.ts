@@ -98,3 +98,11 @@ export function heldThrough(holds: readonly Span[], { faults, lease }: Facts): F
 function during<Each extends Span>(window: Span, spans: readonly Each[]): Each[] {
   return spans.filter(({ from, to }) => from <= window.to && to >= window.from);
 }
+
+/** The longest time between two grants that overlaps the span. */
+export function longestGap(grants: readonly number[], { from, to }: Span): number {
+  return grants.reduce((longest, at, index) => {
+    const before = grants[index - 1] ?? at;
+    return at > from && before < to ? Math.max(longest, at - before) : longest;
+  }, 0);
+}

@@ -4,16 +4,14 @@
  */
 
 import assert from 'node:assert/strict';
-import type { Mesh, MeshCase } from './mesh.ts';
+import { test } from 'vitest';
+import { Mesh } from './mesh.ts';
 
 const count = 5_000;
 
-export const manyJobs: MeshCase = {
-  name: `${count} jobs that are due at once, through a rolling restart`,
-  isDirect: true,
-  patienceMs: 180_000,
-  options: { lease: 30_000 }, // longer than a fire takes on a busy machine
-  run: async (mesh) => {
+test(`${count} jobs that are due at once each run once, through a rolling restart`, async () => {
+  const options = { lease: 30_000 }; // longer than an occurrence takes on a busy machine
+  await Mesh.run({ isDirect: true, options, patienceMs: 180_000 }, async (mesh) => {
     const first = Math.floor(Date.now() / 1_000) * 1_000;
     const fire = async (what: string, number: number, names = mesh.names): Promise<void> => {
       const ran = await runsOf(mesh, { what, due: first + 1_000 * number, names });
@@ -29,8 +27,8 @@ export const manyJobs: MeshCase = {
     const late = { what: 'a late call after all restarts', due: first + 2_000, names: ['a'] };
     assert.equal((await runsOf(mesh, late)).length, 0, 'Job records were lost during the restarts');
     assert.deepEqual(mesh.record.incidents, []);
-  },
-};
+  });
+});
 
 interface Fire {
   readonly what: string;

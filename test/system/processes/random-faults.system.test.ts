@@ -2,11 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'vitest';
 import { Stream } from '../../../src/sim/world/random.ts';
-import type { Mesh, MeshCase } from './mesh.ts';
+import { Mesh } from './mesh.ts';
 import { now } from './messages.ts';
 import { around, between, type Directions } from './network.ts';
+import { chooseSeed, isFull } from './settings.ts';
 
+const seed = chooseSeed();
+/** At least two of each kind, so that the run includes faults that leave a healthy quorum. */
+const faultCount = isFull ? 120 : 18;
 const callers = 36;
 /** How many faults may be under way. A slow machine takes longer, and has the same faults. */
 const overlapMax = 3;
@@ -87,27 +92,31 @@ async function silence({ mesh, random }: Strike, directions: Directions): Promis
   heal();
 }
 
-export function randomFaults(seconds: number, seed: number): MeshCase {
-  return {
-    name: `3 voters and 2 members with ${callers} callers each, under ${seconds} faults`,
-    members: ['m', 'n'],
-    options: { lease: 1_000 },
-    patienceMs: 120_000, // a candidate of an election waits through many faults
-    hasStateFiles: seed % 2 === 1,
-    run: async (mesh) => {
-      await mesh.dispatchAll('work', callers);
-      const recoveries = await injectFaults(mesh, seconds, new Stream(seed));
-      await mesh.converge();
-      await mesh.finishWork();
-      printRecoveries(recoveries);
-      mesh.record.printCalls();
-      const heldThrough = mesh.record.judgeLosses(mesh);
-      if (seconds < 2 * Object.keys(faults).length) return;
-      const hasLoss = mesh.record.incidents.some((what) => what.includes('lost its home lock'));
-      assert(hasLoss, 'No fault caused a lost lock');
-      assert(heldThrough > 0, 'No lock was held through a fault');
-    },
-  };
+for (const hasStateFiles of [true, false]) {
+  const voters = `3 voters ${hasStateFiles ? 'with' : 'without'} state files`;
+  test(`${voters} and 2 members survive ${faultCount} faults (SEED=${seed})`, () => {
+    const plan = {
+      members: ['m', 'n'],
+      options: { lease: 1_000 },
+      patienceMs: 120_000, // a candidate of an election waits through many faults
+      hasStateFiles,
+      seed,
+    };
+    return Mesh.run(plan, (mesh) => workUnderFaults(mesh, Stream.of(seed, voters)));
+  });
+}
+
+async function workUnderFaults(mesh: Mesh, random: Stream): Promise<void> {
+  await mesh.dispatchAll('work', callers);
+  const recoveries = await injectFaults(mesh, faultCount, random);
+  await mesh.converge();
+  await mesh.finishWork();
+  printRecoveries(recoveries);
+  mesh.record.printCalls();
+  const heldThrough = mesh.record.judgeLosses(mesh);
+  const hasLoss = mesh.record.incidents.some((what) => what.includes('lost its home lock'));
+  assert(hasLoss, 'No fault caused a lost lock');
+  assert(heldThrough > 0, 'No lock was held through a fault');
 }
 
 /** For each kind of fault, how long it took each time until the target was granted a lock again. */

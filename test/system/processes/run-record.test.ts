@@ -1,29 +1,8 @@
-/** The harness fails when it should. */
+/** The checks of a run fail when they should. */
 
-import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { now } from './messages.ts';
 import { RunRecord } from './run-record.ts';
-
-test.each([
-  ['--seconds 0', '--seconds must be a whole number from 1'],
-  ['--seed x', '--seed must be a whole number'],
-  ['--suite all', '--suite must be one of'],
-  ['--only nothing', 'matches no name'],
-  ['--fast', "Unknown option '--fast'"],
-  ['60', "Unexpected argument '60'"],
-])('npm run test:faults rejects %s', (flags, message) => {
-  const args = ['test/system/processes/main.ts', ...flags.split(' ')];
-  const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
-  expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
-});
-
-test.each(['recipes', 'upgrade'])('%s rejects an --only value with no match', (program) => {
-  const args = [`test/system/${program}/main.ts`, '--only=doctor', '--only=a typo'];
-  const result = spawnSync(process.execPath, args, { encoding: 'utf8' });
-  const stderr = expect.stringContaining('--only "a typo" matches no name');
-  expect(result).toMatchObject({ status: 2, stdout: '', stderr });
-});
 
 test('a loss with a healthy quorum fails the run, unless a restarted voter was absent', () => {
   const record = new RunRecord();

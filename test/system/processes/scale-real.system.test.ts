@@ -2,45 +2,44 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Mesh, MeshCase } from './mesh.ts';
+import { test } from 'vitest';
+import { Mesh } from './mesh.ts';
 import { around } from './network.ts';
-import type { Sizes } from './scale-simulated.ts';
-import { heapGrowthMax } from './scenarios.ts';
+import { sizes } from './sizes.ts';
 
-export function realScale({ voters, members, held, waiters, names, lease }: Sizes): MeshCase[] {
-  const cases: Omit<MeshCase, 'options'>[] = [
-    {
-      name: `${voters} voters`,
-      voters: ['a', 'b', 'c', 'd'],
-      peers: { a: voters / 4, b: voters / 4, c: voters / 4, d: voters / 4 },
-      run: (mesh) => takeTurns(mesh, 'd'),
-    },
-    {
-      name: `${members} members`,
-      members: ['m', 'n'],
-      peers: { m: members / 2, n: members / 2 },
-      run: (mesh) => takeTurns(mesh, 'n'),
-    },
-    { name: `${held} held locks`, members: ['m'], run: (mesh) => holdMany(mesh, held / 2) },
-    { name: `${waiters} waiters`, run: (mesh) => waitForKilledHolder(mesh, waiters / 2) },
-    { name: `${names} names`, run: (mesh) => lockNamesOnce(mesh, names) },
-    {
-      name: `${5 * waiters} calls in one turn`,
-      run: async (mesh) => {
-        const outcomes = await mesh.dispatch('a', 'overload', 5 * waiters);
-        assert(outcomes.includes('granted') && outcomes.includes('ERR_OVERLOADED'), `${outcomes}`);
-        await mesh.dispatch('b', 'take', 'x');
-      },
-    },
-  ];
-  const options = { lease, limits: { waitersMax: waiters + 1 } };
-  return cases.map((each) => ({
-    ...each,
-    name: `${each.name}, real`,
-    options,
-    patienceMs: 600_000,
-  }));
-}
+const { voters, members, held, waiters, names, lease } = sizes;
+const plan = { options: { lease, limits: { waitersMax: waiters + 1 } }, patienceMs: 600_000 };
+const heapGrowthMax = 10_000_000;
+
+test(`${voters} voters take turns through a crash and a partition`, async () => {
+  const peers = { a: voters / 4, b: voters / 4, c: voters / 4, d: voters / 4 };
+  await Mesh.run({ ...plan, voters: Object.keys(peers), peers }, (mesh) => takeTurns(mesh, 'd'));
+});
+
+test(`${members} members take turns through a crash and a partition`, async () => {
+  const peers = { m: members / 2, n: members / 2 };
+  await Mesh.run({ ...plan, members: Object.keys(peers), peers }, (mesh) => takeTurns(mesh, 'n'));
+});
+
+test(`${held} held locks survive a crash, and only a cut-off holder loses any`, async () => {
+  await Mesh.run({ ...plan, members: ['m'] }, (mesh) => holdMany(mesh, held / 2));
+});
+
+test(`${waiters} waiters are served after the holder is killed`, async () => {
+  await Mesh.run(plan, (mesh) => waitForKilledHolder(mesh, waiters / 2));
+});
+
+test(`${names} names that are locked once do not grow the heap`, async () => {
+  await Mesh.run(plan, (mesh) => lockNamesOnce(mesh, names));
+});
+
+test(`${5 * waiters} calls in one turn overload a peer, and the mesh keeps granting`, async () => {
+  await Mesh.run(plan, async (mesh) => {
+    const outcomes = await mesh.dispatch('a', 'overload', 5 * waiters);
+    assert(outcomes.includes('granted') && outcomes.includes('ERR_OVERLOADED'), `${outcomes}`);
+    await mesh.dispatch('b', 'take', 'x');
+  });
+});
 
 /** Every peer that can gets its turns: during a crash, during a partition, and afterwards. */
 async function takeTurns(mesh: Mesh, cutOff: string): Promise<void> {
@@ -83,5 +82,5 @@ async function lockNamesOnce(mesh: Mesh, count: number): Promise<void> {
   await mesh.kill('c');
   await Promise.all([mesh.start('c'), ...locked]);
   const growth = (await mesh.dispatch('a', 'heap')) - heap;
-  assert(growth < heapGrowthMax / 2, `The heap grew by ${growth} bytes`);
+  assert(growth < heapGrowthMax, `The heap grew by ${growth} bytes`);
 }

@@ -4,41 +4,49 @@
  */
 
 import assert from 'node:assert/strict';
+import { test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
 import type { Sim, SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { sizesOf } from '../../support/sim-internals.ts';
-import type { Case } from './case.ts';
+import { sizes } from './sizes.ts';
 
-export type Sizes = Record<'voters' | 'members' | 'held' | 'waiters' | 'names' | 'lease', number>;
-
-/** `lease` is for real processes, which need longer for a larger mesh. */
-export const sizes: Readonly<Record<'full' | 'little', Sizes>> = {
-  full: { voters: 32, members: 200, held: 100_000, waiters: 10_000, names: 1e6, lease: 10_000 },
-  little: { voters: 12, members: 30, held: 1_000, waiters: 1_000, names: 3_000, lease: 3_000 },
-};
-
-type Shape = [name: string, voters: number, members: number, run: (sim: Sim) => Promise<void>];
-
+const { voters, members, held, waiters, names } = sizes;
 const lease = 2_000;
 
-export function simulatedScale({ voters, members, held, waiters, names }: Sizes): Case[] {
-  const shapes: Shape[] = [
-    [`${voters} voters`, voters, 0, (sim) => takeTurns(sim, voters / 2 - 1)],
-    [`${members} members`, 3, members, (sim) => takeTurns(sim, members / 2)],
-    [`${held} held locks`, 3, 1, (sim) => holdMany(sim, held / 2)],
-    [`${waiters} waiters`, 3, 2, (sim) => waitInOrder(sim, waiters, 1)],
-    [`${waiters} readers`, 3, 2, (sim) => waitInOrder(sim, waiters, 100)],
-    [`${names} names`, 3, 0, (sim) => lockNamesOnce(sim, names)],
-  ];
-  return shapes.map((shape) => ({ name: `${shape[0]}, simulated`, run: () => simulate(shape) }));
-}
+test(`${voters} voters take turns through a crash and a partition`, async () => {
+  await simulate(voters, 0, (sim) => takeTurns(sim, voters / 2 - 1));
+});
 
-async function simulate([, voters, members, scenario]: Shape): Promise<string> {
+test(`${members} members take turns through a crash and a partition`, async () => {
+  await simulate(3, members, (sim) => takeTurns(sim, members / 2));
+});
+
+test(`${held} held locks survive a crash, and only a cut-off holder loses any`, async () => {
+  await simulate(3, 1, (sim) => holdMany(sim, held / 2));
+});
+
+test(`${waiters} waiters are served in order`, async () => {
+  await simulate(3, 2, (sim) => waitInOrder(sim, waiters, 1));
+});
+
+test(`${waiters} readers and writers are served in order`, async () => {
+  await simulate(3, 2, (sim) => waitInOrder(sim, waiters, 100));
+});
+
+test(`${names} names that are locked once leave nothing behind`, async () => {
+  await simulate(3, 0, (sim) => lockNamesOnce(sim, names));
+});
+
+async function simulate(
+  voters: number,
+  members: number,
+  scenario: (sim: Sim) => Promise<void>,
+): Promise<void> {
   // With exact clocks, waiters are served in the order of their calls.
   const clock = { drift: 0, offset: 0 };
   const nodes = range(voters + members).map((at) => ({ id: `n${at}`, votes: at < voters, clock }));
-  const peer = { lease, limits: { waitersMax: sizes.full.waiters + 1 } };
+  const peer = { lease, limits: { waitersMax: waiters + 1 } };
   const report = await runSim({ nodes, peer, timeout: 36_000_000 }, async (sim) => {
     await scenario(sim);
     await sim.converge(4 * lease);
@@ -46,7 +54,6 @@ async function simulate([, voters, members, scenario]: Shape): Promise<string> {
     for (const node of sim.nodes) requireNothingLeft(node, node.index < voters ? nodes.length : 0);
   });
   assert(report.grantsUnderFault > 10, 'Too few locks were granted during a fault');
-  return `${report.grants} grants, ${report.grantsUnderFault} of them during a fault`;
 }
 
 /** All take turns. A voter crashes. Then the last nodes are cut off, and only they lose a lock. */

@@ -75,7 +75,7 @@ export function onKubernetes(): Promise<void> {
   });
 }
 
-/** `npm run test:faults -- --suite kubernetes` gives both Deployments to a real control plane. */
+/** The suite `discovery/kubernetes` gives both Deployments to a real control plane. */
 function startDeployment(recipes: Recipes, manifests: readonly Manifest[]): Promise<void> {
   const deployment = find(manifests, 'Deployment', 'billing');
   const name = 'billing-peers';

@@ -4,8 +4,8 @@
  */
 
 import assert from 'node:assert/strict';
+import { namedJobs, requireSingleFires } from '../processes/fires.ts';
 import { Mesh } from '../processes/mesh.ts';
-import { namedJobs, requireSingleFires } from '../processes/scenarios.ts';
 
 /** A restart takes a lease, and so outlasts the lock of a fire. */
 const lease = 4_000;

@@ -9,15 +9,15 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { test } from 'vitest';
 import { Child } from '../../../support/child.ts';
-import { build, type Release } from '../../../support/released.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 import { until } from '../../../support/until.ts';
-import type { Case } from '../case.ts';
-import { withCleanUp } from '../clean-up.ts';
+import { chooseLibrary } from '../settings.ts';
 import type { Orders, Setup } from './instance.ts';
 import { checkEvents, type Event, intervalMs } from './verdict.ts';
 
@@ -26,29 +26,20 @@ const program = new URL('./instance.ts', import.meta.url);
 /** Time after a due time by which all of its runs have finished. */
 const quietMs = intervalMs - 1_500;
 
-/** @param release the release to run instead of the current code */
-export function busyService(release: Release | undefined): Case {
-  return {
-    name: `a busy service through restarts${release ? `, on ${release.commit}` : ''}`,
-    isHeavy: true,
-    async run() {
-      const library = release ? pathToFileURL((await build(release)).entry).href : 'lockmesh';
-      // In /tmp, because the path of a socket must be short.
-      const directory = mkdtempSync('/tmp/lockmesh-');
-      const setup = {
-        library,
-        discover: join(directory, 'locks'),
-        logFile: join(directory, 'log'),
-      };
-      const service = new Service(setup);
-      const cleanUp = (): void => {
-        for (const instance of service.instances) void instance.kill();
-        rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-      };
-      return withCleanUp(cleanUp, () => Promise.race([play(service), service.failure]));
-    },
-  };
-}
+test('a busy service neither misses nor repeats a run through restarts', async () => {
+  // In /tmp, because the path of a socket must be short.
+  const directory = removeAtExit(mkdtempSync('/tmp/lockmesh-'));
+  const service = new Service({
+    library: pathToFileURL(await chooseLibrary()).href,
+    discover: join(directory, 'locks'),
+    logFile: join(directory, 'log'),
+  });
+  try {
+    console.log(await Promise.race([play(service), service.failure]));
+  } finally {
+    await Promise.all(service.instances.map((instance) => instance.kill()));
+  }
+});
 
 async function play(service: Service): Promise<string> {
   await service.start();

@@ -1,15 +1,24 @@
-/** The `discovery` suite: events that affect a service's instances. Each case has its own fleet. */
+/** Events that affect a service's instances. Each case has its own fleet. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Case } from '../case.ts';
-import { Fleet, first, type Plan } from './fleet.ts';
+import { test, vi } from 'vitest';
+import { isFull } from '../settings.ts';
+import { Fleet, first, times } from './fleet.ts';
 import { lastingFaultCases } from './lasting-faults.ts';
 import type { Page } from './logbook.ts';
 import { lostVoterJobCases } from './lost-voter-jobs.ts';
 import { mistakes } from './mistakes.ts';
 import { registryCases } from './registry.ts';
+
+// The cases mostly wait for leases.
+vi.setConfig({ maxConcurrency: 8 });
+
+const plan = { times: isFull ? times.defaults : times.short };
+
+/** These start first, because they take the longest. */
+const longCases = { ...registryCases(plan), ...lostVoterJobCases, ...lastingFaultCases(plan) };
 
 const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'partitions by drop': (fleet) => partitions(fleet, 'drop'),
@@ -24,29 +33,25 @@ const cases: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   'a restart beside lockmesh run': restartBesideRun,
   kills,
   pauses,
-  'rolling updates': rollingUpdates,
-  scaling,
   'DNS down': dnsDown,
   ...mistakes,
 };
 
-export function discoveryCases(plan: Plan): Case[] {
-  const runs = Object.entries(cases).map(([name, play]) => {
-    return { name, isHeavy: play === scaling, run: () => Fleet.run(plan, play) };
-  });
-  const breakAssumption = async (): Promise<string> => {
-    await assert.rejects(Fleet.run(plan, twoMeshes), /The verdict on the history is illegal/);
-    return 'the history is illegal, as it must be';
-  };
-  return [
-    ...registryCases(plan), // the longest cases start first
-    ...lastingFaultCases(plan),
-    ...lostVoterJobCases(plan),
-    ...runs,
-    { name: 'IPv6 only', run: () => Fleet.run({ ...plan, isIpv6: true }, ipv6) },
-    { name: 'the DNS omits a running voter behind a partition', run: breakAssumption },
-  ];
-}
+for (const [name, run] of Object.entries(longCases)) test.concurrent(name, run);
+
+test.concurrent('rolling updates', { tags: ['smoke'] }, () => Fleet.run(plan, rollingUpdates));
+
+for (const [name, play] of Object.entries(cases))
+  test.concurrent(name, () => Fleet.run(plan, play));
+
+test.concurrent('IPv6 only', () => Fleet.run({ ...plan, isIpv6: true }, ipv6));
+
+test.concurrent('the DNS omits a running voter behind a partition', async () => {
+  await assert.rejects(Fleet.run(plan, twoMeshes), /The verdict on the history is illegal/);
+});
+
+// Ten instances that start at once saturate the CPU, so this case runs alone.
+test('scaling', () => Fleet.run(plan, scaling));
 
 async function scaling(fleet: Fleet): Promise<void> {
   const { logbook } = fleet;

@@ -195,6 +195,7 @@ export class Kubelet {
     const [{ env: variables = [], envFrom = [] }] = spec.containers;
     const env: NodeJS.ProcessEnv = {
       PATH: process.env.PATH,
+      NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
       KUBERNETES_SERVICE_HOST: this.#site.hub.address,
       KUBERNETES_SERVICE_PORT: '6443',
       LOCKMESH_ZONE: spec.nodeName, // real nodes differ in their boot id

@@ -1,13 +1,14 @@
-/** The `kubernetes` suite: runs the Deployments in examples/deploy with default options. */
+/** Runs the Deployments in examples/deploy with default options. */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'vitest';
 import { build, lastRelease } from '../../../support/released.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 import { Recipes } from '../../recipes/recipes.ts';
-import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
 import { ControlPlane, search } from './control-plane.ts';
 import { first, times } from './fleet.ts';
@@ -53,45 +54,64 @@ const securityContext = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-export const deployments: readonly Case[] = [
-  caseOf('pods that query the API', [
-    updates,
-    moves,
-    lateAddress,
-    crash,
-    strangers,
-    mistakes,
-    outage,
-  ]),
-  caseOf('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]),
-  caseOf('voter pods and a removed label, with the API', [
-    narrowSelector,
-    skippedStep,
-    addVoterPods,
-    updatesWithVoterPods,
-    removeVoterPods,
-    removedLabel,
-  ]),
-  caseOf('pods that query the DNS', [byName]),
-];
+/** Resolves when the latest cluster has finished its first step. */
+let lastStart: Promise<void> = Promise.resolve();
 
-function caseOf(name: string, steps: readonly Step[]): Case {
-  const play = async (recipes: Recipes, site: Site): Promise<string> => {
-    const logbook = new Logbook(site.folder, 300_000);
-    recipes.write('server.mjs', recipes.read('server.mjs') + logbook.snippet());
-    recipes.write('voter.mjs', recipes.read('voter.mjs') + logbook.snippet('watch'));
-    const plane = new ControlPlane(site, logbook);
-    const apiServer = await plane.start();
-    const kubelet = new Kubelet({ site, logbook, plane, project: recipes.folder });
-    for (const node of ['node-1', 'node-2', 'node-3']) await kubelet.addNode(node);
-    const secret = `--from-literal=LOCKMESH_SECRET=${randomUUID()}`;
-    await plane.kubectl(`create secret generic billing ${secret}`);
-    await plane.kubectl('label namespace default pod-security.kubernetes.io/enforce=restricted');
-    for (const step of steps) await step({ apiServer, kubelet, logbook, plane, recipes });
-    return logbook.judge();
-  };
-  const run = () => Recipes.use([], (it) => Site.use({ search }, (site) => play(it, site)));
-  return { name, run };
+// The longest case comes first.
+testCluster('pods that query the API', coldStart, [
+  updates,
+  moves,
+  lateAddress,
+  crash,
+  strangers,
+  mistakes,
+  outage,
+]);
+testCluster('voter pods and a removed label, with the API', narrowSelector, [
+  skippedStep,
+  addVoterPods,
+  updatesWithVoterPods,
+  removeVoterPods,
+  removedLabel,
+]);
+testCluster('failures of pods, with the API', admission, [withoutClose, slowBoot, deadNode]);
+testCluster('pods that query the DNS', startByName, [scaleByName]);
+
+/**
+ * The clusters run concurrently, because their steps mostly wait. They start one at a time, because
+ * a starting control plane saturates the CPU, and a cold start has a time limit.
+ */
+function testCluster(title: string, start: Step, steps: readonly Step[]): void {
+  test.concurrent(title, async () => {
+    const previous = lastStart;
+    const started = Promise.withResolvers<void>();
+    lastStart = started.promise;
+    await previous;
+    const play = async (recipes: Recipes, site: Site): Promise<void> => {
+      const cluster = await createCluster(recipes, site);
+      await start(cluster);
+      started.resolve();
+      for (const step of steps) await step(cluster);
+      cluster.logbook.judge();
+    };
+    const run = Recipes.use([], (it) => Site.use({ search }, (site) => play(it, site)));
+    await run.finally(started.resolve);
+  });
+}
+
+async function createCluster(recipes: Recipes, site: Site): Promise<Cluster> {
+  removeAtExit(recipes.folder);
+  const logbook = new Logbook(site.folder, 300_000);
+  recipes.write('server.mjs', recipes.read('server.mjs') + logbook.snippet());
+  recipes.write('voter.mjs', recipes.read('voter.mjs') + logbook.snippet('watch'));
+  const plane = new ControlPlane(site, logbook);
+  const apiServer = await plane.start();
+  const kubelet = new Kubelet({ site, logbook, plane, project: recipes.folder });
+  for (const node of ['node-1', 'node-2', 'node-3']) await kubelet.addNode(node);
+  const secret = `--from-literal=LOCKMESH_SECRET=${randomUUID()}`;
+  await plane.kubectl(`create secret generic billing ${secret}`);
+  await plane.kubectl('label namespace default pod-security.kubernetes.io/enforce=restricted');
+  return { apiServer, kubelet, logbook, plane, recipes };
 }
 
 /** The API server refuses only pods. For their template, it warns. */
@@ -117,10 +137,13 @@ function hurry({ recipes }: Cluster): void {
   }
 }
 
+function coldStart(cluster: Cluster): Promise<void> {
+  const start = () => rollOut(cluster, 3, apply(cluster, 'kubernetes.yaml'));
+  return cluster.logbook.runStep('a cold start of 3 pods', 'nothing', start, msMax.founding);
+}
+
 async function updates(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, plane } = cluster;
-  const start = () => rollOut(cluster, 3, apply(cluster, 'kubernetes.yaml'));
-  await logbook.runStep('a cold start of 3 pods', 'nothing', start, msMax.founding);
   const update = () => rollOut(cluster, 3, `${setImage}=billing:2`);
   await logbook.runStep('a rolling update', 'nothing', update, msMax.noCost);
   const setStrategy = (type: string) => {
@@ -378,7 +401,8 @@ async function outage({ apiServer, logbook, plane }: Cluster): Promise<void> {
 /** Starts two pods of the last release, with selectors that omit voter pods. */
 async function narrowSelector(cluster: Cluster): Promise<void> {
   const { kubelet, logbook, recipes } = cluster;
-  const { entry } = await build(lastRelease);
+  const { entry, folder } = await build(lastRelease);
+  removeAtExit(folder);
   recipes.write('released.mjs', recipes.read('server.mjs').replace("'lockmesh'", `'${entry}'`));
   kubelet.programs.set('billing:released', 'released.mjs');
   const manifest = recipes.read('kubernetes.yaml').replace('replicas: 3', 'replicas: 2');
@@ -502,18 +526,22 @@ async function removedLabel(cluster: Cluster): Promise<void> {
   }
 }
 
-async function byName(cluster: Cluster): Promise<void> {
-  const rollOutStep = (name: string, count: number, command: string): Promise<void> => {
-    return cluster.logbook.runStep(name, 'nothing', async () => {
-      await rollOut(cluster, count, command);
-      return { warnings: cacheWarnings };
-    });
-  };
-  await rollOutStep('kubectl apply, 3 pods', 3, apply(cluster, 'kubernetes-dns.yaml'));
-  await rollOutStep('3 → 8 pods', 8, `${scale}=8`);
-  await rollOutStep('an update of 8 pods', 8, `${setImage}=billing:2`);
-  await rollOutStep('8 → 1 pods', 1, `${scale}=1`);
-  await rollOutStep('an update of 1 pod', 1, 'rollout restart deployment/billing');
+function startByName(cluster: Cluster): Promise<void> {
+  return rollOutByName(cluster, 'kubectl apply, 3 pods', 3, apply(cluster, 'kubernetes-dns.yaml'));
+}
+
+async function scaleByName(cluster: Cluster): Promise<void> {
+  await rollOutByName(cluster, '3 → 8 pods', 8, `${scale}=8`);
+  await rollOutByName(cluster, 'an update of 8 pods', 8, `${setImage}=billing:2`);
+  await rollOutByName(cluster, '8 → 1 pods', 1, `${scale}=1`);
+  await rollOutByName(cluster, 'an update of 1 pod', 1, 'rollout restart deployment/billing');
+}
+
+function rollOutByName(cluster: Cluster, name: string, count: number, command: string) {
+  return cluster.logbook.runStep(name, 'nothing', async () => {
+    await rollOut(cluster, count, command);
+    return { warnings: cacheWarnings };
+  });
 }
 
 function apply({ recipes }: Cluster, file: string): string {

@@ -1,7 +1,6 @@
 /** Partial network faults that are never repaired. Fixed voters serve all three hosts in each. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
 import { Fleet, type Instance, type Plan } from './fleet.ts';
 import type { Page } from './logbook.ts';
@@ -39,21 +38,19 @@ const twoRestarts = {
   inject: restartBothBesideClosedPort,
 } as const;
 
-export function lastingFaultCases(plan: Plan): Case[] {
-  return firewalls.flatMap((how) => {
-    const selected = how === 'drop' ? [...faults, twoRestarts] : faults;
-    const inRunningMesh = selected.map(({ title, load, inject }) => {
+export function lastingFaultCases(plan: Plan): Record<string, () => Promise<unknown>> {
+  const cases: Record<string, () => Promise<unknown>> = {};
+  for (const how of firewalls) {
+    for (const { title, load, inject } of how === 'drop' ? [...faults, twoRestarts] : faults) {
       const name = `lasting ${how}: ${title}`;
       const work = (fleet: Fleet) => play(fleet, { name, inject, how });
-      return { name, run: () => Fleet.run({ ...plan, load, hasHostnames: true }, work) };
-    });
+      cases[name] = () => Fleet.run({ ...plan, load, hasHostnames: true }, work);
+    }
     const name = `lasting ${how}: a cold start behind a closed port`;
     const work = (fleet: Fleet) => startBehindClosedPort(fleet, name, how);
-    return [
-      ...inRunningMesh,
-      { name, run: () => Fleet.run({ ...plan, hasHostnames: true }, work) },
-    ];
-  });
+    cases[name] = () => Fleet.run({ ...plan, hasHostnames: true }, work);
+  }
+  return cases;
 }
 
 /**

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Case } from '../case.ts';
-import { Fleet, first, type Plan, times } from './fleet.ts';
+import { Fleet, first, times } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { jobIntervalMs } from './probe.ts';
 
@@ -14,35 +13,35 @@ interface Pair {
   readonly due: number;
 }
 
-const cases: Readonly<Record<string, (fleet: Fleet, pair: Pair) => Promise<void>>> = {
-  'a job is not repeated after its cut-off voter exits': async (fleet, pair) => {
+export const lostVoterJobCases: Record<string, () => Promise<unknown>> = {
+  'a job is not repeated after its cut-off voter exits': withPair(async (fleet, pair) => {
     await fleet.cutOff([pair.voter], 'drop');
     await runAndExit(fleet, pair);
     await requireReport(fleet, pair);
-  },
-  'a job is not repeated after its voter exits beside a paused member': async (fleet, pair) => {
-    const { child } = fleet.instance(pair.member);
-    child.kill('SIGSTOP');
-    await runAndExit(fleet, pair);
-    child.kill('SIGCONT');
-    await requireReport(fleet, pair);
-  },
-  'a job starts late after its voter crashes': async (fleet, pair) => {
+  }),
+  'a job is not repeated after its voter exits beside a paused member': withPair(
+    async (fleet, pair) => {
+      const { child } = fleet.instance(pair.member);
+      child.kill('SIGSTOP');
+      await runAndExit(fleet, pair);
+      child.kill('SIGCONT');
+      await requireReport(fleet, pair);
+    },
+  ),
+  'a job starts late after its voter crashes': withPair(async (fleet, pair) => {
     // The bootstrap takes longer than a lease, so it ends after the due time.
     await sleep(pair.due - fleet.times.lease - Date.now());
     await fleet.end(pair.voter, 'SIGKILL');
     fleet.discard(pair.voter);
     await requireRecovery(fleet, pair);
     assert(hasRun(pair.member, 'default', pair.due), 'The default job has skipped its run');
-  },
+  }),
 };
 
 /** Always uses the short times, because the default bootstrap outlasts the jobs' interval. */
-export function lostVoterJobCases(plan: Plan): Case[] {
-  return Object.entries(cases).map(([name, play]) => {
-    const work = async (fleet: Fleet): Promise<void> => play(fleet, await startPair(fleet));
-    return { name, run: () => Fleet.run({ ...plan, load: 'jobs', times: times.short }, work) };
-  });
+function withPair(play: (fleet: Fleet, pair: Pair) => Promise<void>): () => Promise<unknown> {
+  const work = async (fleet: Fleet): Promise<void> => play(fleet, await startPair(fleet));
+  return () => Fleet.run({ load: 'jobs', times: times.short }, work);
 }
 
 /** Returns two lease periods before a due time, so that a link can time out by then. */

@@ -1,5 +1,5 @@
 /**
- * The `ordinary-day` suite: events that must neither destroy a mesh nor keep it from forming.
+ * Events that must neither destroy a mesh nor keep it from forming.
  *
  * Each instance holds one lock, acquires a free lock ten times per second, and calls two jobs. One
  * job has a single occurrence, and the other has one every second.
@@ -12,14 +12,17 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { test, vi } from 'vitest';
 import { projectRoot } from '../../../support/project-root.ts';
-import type { Case } from '../case.ts';
 import { now } from '../messages.ts';
 import { Fleet, first, type Plan, times } from './fleet.ts';
 import type { Page } from './logbook.ts';
 import { domain } from './name-server.ts';
 import type { Host } from './site.ts';
 import { killEachSubset } from './subsets.ts';
+
+// The cases mostly wait, but they need idle CPU time to meet their time limits.
+vi.setConfig({ maxConcurrency: 8 });
 
 type Play = (fleet: Fleet, name: string) => Promise<void>;
 
@@ -52,17 +55,15 @@ const cases: readonly (readonly [string, Play, ...Plan[]])[] = [
   ['reloads of one instance', reloads, quick, folder],
 ];
 
-export function ordinaryDay(plan: Omit<Plan, 'times'>): Case[] {
-  const runs = cases.flatMap(([title, play, ...places]) => {
-    return places.map((place) => {
-      const name = `${title}, ${place.isInFolder ? 'in single-host mode' : 'by DNS'}`;
-      const run = () => Fleet.run({ ...plan, ...place, load: 'light' }, (it) => play(it, name));
-      return { name, run };
-    });
-  });
-  const name = 'a kill of each subset of four holders, in single-host mode';
-  return [...runs, { name, isHeavy: true, run: () => killEachSubset(gapMsMax) }];
+for (const [title, play, ...places] of cases) {
+  for (const place of places) {
+    const name = `${title}, ${place.isInFolder ? 'in single-host mode' : 'by DNS'}`;
+    test.concurrent(name, () => Fleet.run({ ...place, load: 'light' }, (it) => play(it, name)));
+  }
 }
+
+// This case starts processes continuously, so it runs alone.
+test('a kill of each subset of four holders, in single-host mode', () => killEachSubset(gapMsMax));
 
 function rollingKill(count: number): Play {
   return async (fleet, name) => {

@@ -2,13 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync, rmSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createCluster, nobody } from '../../../support/postgres.ts';
 import { projectRoot } from '../../../support/project-root.ts';
-import type { Case } from '../case.ts';
-import { withCleanUp } from '../clean-up.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 import { Fleet, first, type Plan } from './fleet.ts';
 import { type Page, seconds } from './logbook.ts';
 import type { Host } from './site.ts';
@@ -22,15 +21,15 @@ interface Database {
 
 type Play = (fleet: Fleet, database: Database) => Promise<void>;
 
-export function registryCases(plan: Plan): Case[] {
+export function registryCases(plan: Plan): Record<string, () => Promise<unknown>> {
   const times = { ...plan.times, discoveryDelay: 2_000 };
   const run = (play: Play, ttl?: number) => {
     return Fleet.run({ ...plan, times }, (fleet) => withDatabase(fleet, play, ttl));
   };
-  return [
-    { name: 'PostgreSQL registry, isolated hosts', run: () => run(isolatedHosts, 30_000) },
-    { name: 'PostgreSQL registry, database outage', run: () => run(outage) },
-  ];
+  return {
+    'PostgreSQL registry, isolated hosts': () => run(isolatedHosts, 30_000),
+    'PostgreSQL registry, database outage': () => run(outage),
+  };
 }
 
 async function isolatedHosts(fleet: Fleet, database: Database): Promise<void> {
@@ -97,6 +96,7 @@ async function withDatabase(fleet: Fleet, play: Play, ttl: number | undefined): 
   const host = await site.addHost();
   const url = `postgres://test:test@${host.address}:5432/postgres`;
   const { programs, cwd } = createCluster();
+  removeAtExit(cwd);
   const data = join(cwd, 'data');
   appendFileSync(join(data, 'pg_hba.conf'), 'host all all samenet scram-sha-256\n');
   // Changing the user would otherwise clear the signal that kills the server with this process.
@@ -119,16 +119,13 @@ async function withDatabase(fleet: Fleet, play: Play, ttl: number | undefined): 
     };
   }
 
-  const remove = () => rmSync(cwd, { recursive: true, force: true, maxRetries: 3 });
-  await withCleanUp(remove, async () => {
-    try {
-      await ready();
-      await query(schema);
-      fleet.registry = { url, ttl };
-      fleet.options = { ...fleet.options, listen: { port: 7400 } };
-      await play(fleet, { host, query, stop });
-    } finally {
-      await stop(); // SIGKILL would leak the server's shared memory
-    }
-  });
+  try {
+    await ready();
+    await query(schema);
+    fleet.registry = { url, ttl };
+    fleet.options = { ...fleet.options, listen: { port: 7400 } };
+    await play(fleet, { host, query, stop });
+  } finally {
+    await stop(); // SIGKILL would leak the server's shared memory
+  }
 }

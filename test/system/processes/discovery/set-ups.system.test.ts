@@ -10,9 +10,9 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { test } from 'vitest';
 import { projectRoot } from '../../../support/project-root.ts';
 import { until } from '../../../support/until.ts';
-import type { Case } from '../case.ts';
 import { domain, NameServer } from './name-server.ts';
 import { type Host, Site } from './site.ts';
 import type { TakerOptions } from './taker.ts';
@@ -147,15 +147,13 @@ const cases: Readonly<Record<string, (lab: Lab) => Promise<unknown>>> = {
   },
 };
 
-export const setUps: readonly Case[] = Object.entries(cases).map(([title, play]) => ({
-  name: title,
-  run: () =>
-    Site.use({ search: domain }, async (site) => {
-      const lab = new Lab(site, await NameServer.start(site, 'billing', 0));
-      await play(lab);
-      return `holders at the end: ${lab.holders}`;
-    }),
-}));
+for (const [title, play] of Object.entries(cases)) {
+  test.concurrent(title, async () => {
+    await Site.use({ search: domain }, async (site) => {
+      await play(new Lab(site, await NameServer.start(site, 'billing', 0)));
+    });
+  });
+}
 
 /** Each machine has the listed address. Only the machine that names it founds a mesh. */
 async function commonAddress(lab: Lab, device: string): Promise<void> {

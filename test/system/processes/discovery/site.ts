@@ -11,7 +11,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { withCleanUp } from '../clean-up.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 
 export interface Host {
   readonly address: string;
@@ -38,19 +38,21 @@ const verdicts: Readonly<Record<Firewall, string>> = {
 const mortal = ['--pdeathsig', 'KILL'];
 
 export class Site {
-  readonly folder: string = mkdtempSync(join(tmpdir(), 'lockmesh-site-'));
+  readonly folder: string = removeAtExit(mkdtempSync(join(tmpdir(), 'lockmesh-site-')));
   readonly #children: ChildProcess[] = [];
   readonly #isIpv6: boolean;
   #hub: Host | undefined;
   #hosts = 0;
 
-  static use<T>(layout: Layout, work: (site: Site) => Promise<T>): Promise<T> {
+  static async use<T>(layout: Layout, work: (site: Site) => Promise<T>): Promise<T> {
     assert(process.getuid?.() === 0, 'Network namespaces need root on Linux');
     const site = new Site(layout);
-    return withCleanUp(
-      () => site.#end(),
-      () => site.#begin(layout).then(() => work(site)),
-    );
+    try {
+      await site.#begin(layout);
+      return await work(site);
+    } finally {
+      site.#end();
+    }
   }
 
   private constructor({ isIpv6 = false }: Layout) {

@@ -14,12 +14,14 @@ import {
   killHolders,
 } from '../../../support/machine/killed-holders.ts';
 import { Machine } from '../../../support/machine/machine.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 
-export async function killEachSubset(gapMsMax: number): Promise<string> {
+export async function killEachSubset(gapMsMax: number): Promise<void> {
   const costs: Cost[] = [];
   for (let bits = 1; bits < 2 ** holders.length; bits++) {
     const killed = holders.filter((_, at) => bits & (1 << at));
     await using machine = new Machine();
+    removeAtExit(machine.folder);
     const cost = await killHolders(machine, killed);
     console.log(`${describeCost(cost)}: a kill of ${killed.join(', ')}`);
     costs.push(cost);
@@ -29,5 +31,4 @@ export async function killEachSubset(gapMsMax: number): Promise<string> {
   const summary = `at most ${describeCost({ gapMs, lost })}`;
   assert(lost.length === 0, `Every survivor must keep its lock: ${summary}`);
   assert(gapMs < gapMsMax, `The next grant must come within ${gapMsMax} ms: ${summary}`);
-  return summary;
 }

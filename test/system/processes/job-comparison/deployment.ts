@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import type { PeerOptions } from '../../../../src/peer/index.ts';
 import { Child } from '../../../support/child.ts';
 import { freePorts } from '../../../support/free-ports.ts';
-import { withCleanUp } from '../clean-up.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 import { Network } from '../network.ts';
 import type { Orders, Setup } from './instance.ts';
 import type { Scenario } from './scenarios.ts';
@@ -30,7 +30,7 @@ export class Deployment {
   readonly #plan: Plan;
   readonly #network: Network;
   /** In /tmp, because the path of a socket must be short. */
-  readonly #directory = mkdtempSync('/tmp/lockmesh-');
+  readonly #directory = removeAtExit(mkdtempSync('/tmp/lockmesh-'));
   readonly #logFile = join(this.#directory, 'log');
   readonly #failure = Promise.withResolvers<never>();
   readonly #children: Child<Orders>[] = [];
@@ -44,13 +44,12 @@ export class Deployment {
     const deployment = new Deployment(plan);
     const { promise: failure, reject } = deployment.#failure;
     const timer = setTimeout(reject, plan.msMax, new Error(`Timed out after ${plan.msMax} ms`));
-    const end = (): void => {
+    try {
+      return await Promise.race([failure, deployment.#begin().then(() => use(deployment))]);
+    } finally {
       clearTimeout(timer);
       deployment.#end();
-    };
-    return withCleanUp(end, () => {
-      return Promise.race([failure, deployment.#begin().then(() => use(deployment))]);
-    });
+    }
   }
 
   private constructor(plan: Plan) {

@@ -35,7 +35,6 @@ interface Outline extends Partial<Omit<Scenario, 'fault'>> {
 /** Slow responses tempt a peer to record more runs than its window allows. */
 const slowLink = { layout: 'members', roundTripMs: 120, busyMs: 0 } as const;
 
-/** The first two are also the short form. */
 const outlines: readonly Outline[] = [
   { ...slowLink, kind: 'singleton', fault: 'kill', workers: 1, workMs: 30 },
   { ...slowLink, kind: 'schedule', fault: 'kill', workMs: 30 },

@@ -1,5 +1,5 @@
 /**
- * The `soak` suite: two instances stay up while others come and go, and nothing may leak.
+ * Two instances stay up while others come and go, and nothing may leak.
  *
  * One voter and one member stay up for the whole run, in single-host mode, with metrics and a 5 s
  * lease. Three or four other instances come and go, and every second one is killed. Together they
@@ -15,17 +15,18 @@
  */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { test } from 'vitest';
 import { Stream } from '../../../../src/sim/world/random.ts';
 import { Child } from '../../../support/child.ts';
+import { removeAtExit } from '../../../support/remove-at-exit.ts';
 import { until } from '../../../support/until.ts';
-import type { Case } from '../case.ts';
-import { withCleanUp } from '../clean-up.ts';
 import { now } from '../messages.ts';
 import { RunRecord } from '../run-record.ts';
+import { chooseSeed, isFull } from '../settings.ts';
 import { type News, successes } from './callers.ts';
 import { leakedIds, type Sample, trendsOf } from './flatness.ts';
 import type { Orders, Setup } from './instance.ts';
@@ -54,17 +55,16 @@ interface Resident {
   votes: number;
 }
 
-export function soak(seconds: number, seed: number): Case {
-  return {
-    name: `instances come and go for ${seconds} s`,
-    run: () => new Soak(seconds, seed).run(),
-  };
-}
+const seed = chooseSeed();
+const seconds = isFull ? 1_800 : 30;
+
+test(`nothing leaks while instances come and go for ${seconds} s (SEED=${seed})`, async () => {
+  await new Soak().run();
+});
 
 class Soak {
-  readonly #seconds: number;
-  readonly #random: Stream;
-  readonly #folder = mkdtempSync(join(tmpdir(), 'lockmesh-soak-'));
+  readonly #random = new Stream(seed);
+  readonly #folder = removeAtExit(mkdtempSync(join(tmpdir(), 'lockmesh-soak-')));
   readonly #record = new RunRecord();
   readonly #counts = new Map<string, number>();
   readonly #running = new Set<Instance>();
@@ -75,25 +75,18 @@ class Soak {
   #isSampling = true;
   #fail: (error: Error) => void = () => {};
 
-  constructor(seconds: number, seed: number) {
-    this.#seconds = seconds;
-    this.#random = new Stream(seed);
-  }
-
-  run(): Promise<string> {
-    const end = (): void => {
-      for (const child of this.#running) child.kill();
-      rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
-    };
-    return withCleanUp(end, () => {
-      return new Promise((resolve, reject) => {
+  async run(): Promise<void> {
+    try {
+      await new Promise((resolve, reject) => {
         this.#fail = reject;
         this.#soak().then(resolve, reject);
       });
-    });
+    } finally {
+      await Promise.all([...this.#running].map((child) => child.kill()));
+    }
   }
 
-  async #soak(): Promise<string> {
+  async #soak(): Promise<void> {
     // The residents share a zone, so the mesh prefers the guests to the younger one as voters.
     const voter = await this.#start('resident');
     const guests: Instance[] = [];
@@ -119,9 +112,8 @@ class Soak {
     const fires = this.#record.fires.sort();
     const twice = fires.filter((key, at) => key === fires[at - 1]);
     assert(twice.length === 0, `These occurrences ran twice: ${twice.join(', ')}`);
-    const summary = this.#record.judge();
+    this.#record.judge();
     assert(faults.length === 0, faults.join('\n'));
-    return summary;
   }
 
   async #start(kind: 'resident' | 'guest'): Promise<Instance> {
@@ -182,7 +174,7 @@ class Soak {
   /** The moments are random, so that they keep step with no cache. */
   async #sample(residents: readonly Resident[]): Promise<void> {
     const startedAt = now();
-    const runMs = this.#seconds * 1_000;
+    const runMs = seconds * 1_000;
     for (let taken = 1; taken <= samplesMin || now() < startedAt + runMs; taken += 1) {
       await sleep(this.#random.below(Math.min(8_000, runMs / 10)));
       for (const resident of residents) {
@@ -213,7 +205,7 @@ class Soak {
     return residents.flatMap(({ role, samples, votes }) => {
       console.log();
       row(`${role} (voted at ${votes} of ${samples.length} samples)`, 'first', 'last', 'may grow');
-      return trendsOf(samples, this.#seconds).flatMap(({ figure, first, last, ...trend }) => {
+      return trendsOf(samples, seconds).flatMap(({ figure, first, last, ...trend }) => {
         row(figure, first, last, trend.growthMax);
         return trend.isFlat ? [] : [`The ${role} has grown from ${first} to ${last}: ${figure}`];
       });
