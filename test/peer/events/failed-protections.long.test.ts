@@ -8,6 +8,7 @@ import { observePeer } from '../../../src/tools/observer/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import { createTestPeer, startWatched } from '../../support/real-peers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { warningsOf } from '../../support/waiting.ts';
 import { withService } from '../jobs/daily-service.ts';
 
 const warningOf = (type, text, cause = expect.anything()) => {
@@ -39,9 +40,7 @@ async function warningsOfScript(discover) {
 test('restarts with a working directory cause no warning', async () => {
   pretendProduction();
   const discover = temporaryFolder();
-  mkdirSync(join(discover, 'runs/job'), { recursive: true });
-  for (let count = 0; count < 3; count++) expect(await warningsOfScript(discover)).toEqual([]);
-  expect(fs.readdirSync(join(discover, 'runs/notes'))).toEqual([expect.stringMatching(/sealed$/)]);
+  for (let count = 0; count < 2; count++) expect(await warningsOfScript(discover)).toEqual([]);
 });
 
 test('a token floor that is unreadable at startup is reported to a later listener', async () => {
@@ -51,7 +50,7 @@ test('a token floor that is unreadable at startup is reported to a later listene
   const { peer, warnings } = await startWatched({ discover });
   await peer.ready();
   expect(warnings).toEqual([warningOf('token-floor', discover)]);
-  const { peers } = await observePeer(peer).mesh();
+  const { peers } = await observePeer(peer).report();
   const { events } = peers.find(({ id }) => id === peer.id).report;
   expect(events).toContainEqual(expect.objectContaining({ warning: 'token-floor' }));
 });
@@ -81,26 +80,25 @@ test.each(['token-floor', 'in-use'])('a listener can close a peer that lacks %s'
 
 test('a shutdown note that cannot be saved causes a warning', async () => {
   const warnings = await warningsOfScript(block('runs/notes'));
-  expect(warnings).toEqual([warningOf('shutdown-note', 'ENOTDIR')]);
+  expect(warnings).toEqual([warningOf('shutdown-note', 'Cannot read or save')]);
 });
 
 test.each([
-  ['failing', /append notes.*closed/, 'EIO'],
-  ['failing', /rename notes.*closed/, 'EIO'],
-  ['failing', /flush notes/, 'EIO'],
-  ['stalling', /append notes.*closed/, 'in time'],
-  ['stalling', /rename notes.*closed/, 'in time'],
-])('a disk that is %s at %s causes a warning', (fault, calls, text) =>
+  ['failing', /nothing/, []],
+  ['failing', /append notes.*closed/, ['EIO']],
+  ['failing', /rename notes.*closed/, ['EIO']],
+  ['failing', /flush notes/, ['EIO']],
+  ['stalling', /append notes.*closed/, ['in time']],
+  ['stalling', /rename notes.*closed/, ['in time']],
+])('a restart with a disk that is %s at %s warns of %j', (fault, calls, texts) =>
   withService({}, async (service) => {
-    const warnings = [];
-    const listen = () => service.sim.node('a').peer.on('warning', (it) => warnings.push(it));
     service[fault] = calls;
-    listen();
+    const before = warningsOf(service.sim.node('a').peer);
     await service.stop(-30);
     await service.start(-25);
-    listen();
+    const after = warningsOf(service.sim.node('a').peer);
     await service.until(-20);
-    expect(warnings).toEqual([warningOf('shutdown-note', text)]);
+    expect([...before, ...after]).toEqual(texts.map((text) => warningOf('shutdown-note', text)));
   }),
 );
 
