@@ -1,62 +1,63 @@
-/** `npm run test:sweep`: injects each kind of fault at each step of a simulated bootstrap. */
+/** `npm run search -- sweep`: injects each kind of fault at each step of a bootstrap. */
 
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { printAndExit, select, selectionFlags } from '../../support/run-cases.ts';
-import { mutantNamed } from '../mutation/mutants.ts';
-import { findKiller, safetyMutants } from './mutants.ts';
+import { Thread } from '../mutation/thread.ts';
 import { play } from './play.ts';
-import { allSeries, faultPairs, singleFaults } from './sweep.ts';
+import { allSeries, type Pairs, type Verdict } from './sweep.ts';
 
-const usage = `Usage: npm run test:sweep -- [--list] [--only TEXT]… [--pairs N [--seed N]]
-       npm run test:sweep -- --run SCOPE[/FAULT@STEP]…
-       npm run test:sweep -- --mutants [--only TEXT]… [NAME…]`;
+const usage = `Usage: npm run search -- sweep [--list] [--only TEXT]… [--pairs N [--seed N]]
+       npm run search -- sweep --run SCOPE[/FAULT@STEP]…`;
 
 process.once('uncaughtException', ({ message }) => {
   console.error(`${message}\n${usage}`);
   process.exit(2);
 });
 
-const { values: flags, positionals: names } = parseArgs({
-  allowPositionals: process.argv.includes('--mutants'),
+const { values: flags } = parseArgs({
   options: {
     ...selectionFlags,
-    mutants: { type: 'boolean' },
     pairs: { type: 'string' },
     run: { type: 'string' },
     seed: { type: 'string', default: '1' },
   },
 });
 if (flags.help) printAndExit([usage]);
+/** A series that takes longer than this is stuck. */
+const seriesMsMax = 600_000;
 const listed = allSeries.map((name) => ({ name }));
 const selected = select(listed, flags).map(({ name }) => name);
 
 if (flags.run !== undefined) await replay(flags.run);
-else if (flags.mutants) await tryMutants();
 else await sweep();
 
 async function sweep(): Promise<void> {
+  const pairs: Pairs | undefined =
+    flags.pairs === undefined ? undefined : { count: countOf('pairs'), seed: countOf('seed') };
+  const queue = selected.values();
   let total = 0;
   let failed = 0;
-  for (const series of selected) {
-    const startedAt = performance.now();
-    const verdicts =
-      flags.pairs === undefined
-        ? singleFaults(series)
-        : faultPairs(series, countOf('pairs'), countOf('seed'));
-    let runs = 0;
-    for await (const { failure, run } of verdicts) {
-      runs++;
-      if (failure === null) continue;
-      failed++;
-      console.log(`FAIL  ${run} (${failure.check}) ${failure.message}`);
+  const work = async (): Promise<void> => {
+    const thread = new Thread('test/search/sweep/sweep.ts', new Map(), seriesMsMax);
+    for (const series of queue) {
+      const startedAt = performance.now();
+      const verdicts = await thread.call<readonly Verdict[]>('verdictsOf', [series, pairs]);
+      for (const { failure, run } of verdicts) {
+        if (failure === null) continue;
+        failed++;
+        console.log(`FAIL  ${run} (${failure.check}) ${failure.message}`);
+      }
+      total += verdicts.length;
+      const seconds = (performance.now() - startedAt) / 1_000;
+      console.log(`${series.padEnd(40)} ${verdicts.length} runs, ${seconds.toFixed(1)} s`);
     }
-    total += runs;
-    const seconds = (performance.now() - startedAt) / 1_000;
-    console.log(`${series.padEnd(40)} ${runs} runs, ${seconds.toFixed(1)} s`);
-  }
+    await thread.close();
+  };
+  await Promise.all(Array.from({ length: availableParallelism() }, work));
   console.log(`\n${failed} of ${total} runs failed.`);
   if (failed === 0) return;
-  console.log('Replay one with: npm run test:sweep -- --run NAME');
+  console.log('Replay one with: npm run search -- sweep --run NAME');
   process.exitCode = 1;
 }
 
@@ -67,15 +68,6 @@ async function replay(run: string): Promise<void> {
   }
   console.log(failure === null ? 'ok' : `FAIL (${failure.check}) ${failure.message}`);
   if (failure !== null) process.exitCode = 1;
-}
-
-/** A miss is no error, because `npm run test:mutation` has a different killer for that mutant. */
-async function tryMutants(): Promise<void> {
-  for (const mutant of names.length > 0 ? names.map(mutantNamed) : safetyMutants) {
-    const killer = await findKiller(mutant, selected);
-    const result = killer ? `killed (${killer.check}) by ${killer.run}` : 'missed';
-    console.log(`${mutant.name.padEnd(34)} ${result}`);
-  }
 }
 
 function countOf(flag: 'pairs' | 'seed'): number {

@@ -11,8 +11,10 @@ export interface Verdict {
   readonly failure: Failure | null;
 }
 
-export interface FailedRun extends Failure {
-  readonly run: string;
+export interface Pairs {
+  /** The number of runs for each series. */
+  readonly count: number;
+  readonly seed: number;
 }
 
 /** Each is named `SCOPE/FAULT`. */
@@ -21,7 +23,7 @@ export const allSeries: readonly string[] = scopes.flatMap(({ name, source }) =>
 });
 
 /** Plays the scope without a fault, and then with the fault at each of that run's steps. */
-export async function* singleFaults(series: string): AsyncGenerator<Verdict> {
+async function* singleFaults(series: string): AsyncGenerator<Verdict> {
   const { scope } = parsePlan(`${series}@0`);
   const { failure, steps } = await play(scope.name);
   yield { run: scope.name, failure };
@@ -34,11 +36,7 @@ export async function* singleFaults(series: string): AsyncGenerator<Verdict> {
 }
 
 /** Draws a run of the series, and adds any second fault at one of that run's later steps. */
-export async function* faultPairs(
-  series: string,
-  count: number,
-  seed: number,
-): AsyncGenerator<Verdict> {
+async function* faultPairs(series: string, { count, seed }: Pairs): AsyncGenerator<Verdict> {
   const { scope } = parsePlan(`${series}@0`);
   const random = Stream.of(seed, series);
   const undisturbed = await play(scope.name);
@@ -52,10 +50,15 @@ export async function* faultPairs(
   }
 }
 
-/** The first run of a series that fails. A thread with a mutant calls this. */
-export async function failureOf(series: string): Promise<FailedRun | null> {
-  for await (const { failure, run } of singleFaults(series)) {
-    if (failure !== null) return { ...failure, run };
+/** Plays a whole series, with single faults or with pairs. */
+export function verdictsOf(series: string, pairs?: Pairs): Promise<Verdict[]> {
+  return Array.fromAsync(pairs ? faultPairs(series, pairs) : singleFaults(series));
+}
+
+/** The first failure in a series. A thread with a mutant calls this. */
+export async function failureOf(series: string): Promise<Failure | null> {
+  for await (const { failure } of singleFaults(series)) {
+    if (failure !== null) return failure;
   }
   return null;
 }
