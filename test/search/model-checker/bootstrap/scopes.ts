@@ -1,4 +1,4 @@
-/** The bootstrap scopes that `npm run test:model` searches. */
+/** The bootstrap scopes that `npm run search -- model` searches. */
 
 import { holderScopes } from './holder-scopes.ts';
 import { listingScopes } from './listing-scopes.ts';
