@@ -4,6 +4,7 @@ import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import type { Peer } from '../../../src/peer/api/peer.ts';
+import { peerParts } from '../../../src/peer/peer-parts.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
 import type { observePeer } from '../../../src/tools/observer/index.ts';
 import { answered, observable } from '../../support/observed-mesh.ts';
@@ -84,6 +85,14 @@ test('an old peer reports a run in progress as running in the recent runs', asyn
   expect(jobs).toMatchObject([{ outcome: 'running', recent: [{ outcome: 'running' }] }]);
 });
 
+test('an old observer accepts a report with a type of warning that it does not know', async () => {
+  const { world, peers } = await meshOf(openPeer, openOld, openOld);
+  peerParts.get(peers[0]).warnings.warn({ type: 'from-the-future', message: 'A new warning' });
+  const report = await answered(world, observeOld(peers[2]).report());
+  const { events } = report.peers.find(({ id }) => id === 'a').report;
+  expect(events).toContainEqual(expect.objectContaining({ warning: 'from-the-future' }));
+});
+
 test('a backfill runs on new peers while an old peer runs the regular schedule', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   for (let at = 1; at <= 100; at++) {
@@ -128,11 +137,11 @@ test('an occurrence runs once if the upgrade also adds the due time', async () =
   expect(await job.fire(peers.slice(1), due + 60_000)).toBe(0);
 });
 
-test('interval timers lose no run beside an old peer, and agree once it stops', async () => {
+test('old and new interval timers agree on one run for each interval', async () => {
   const { world, peers } = await meshOf(openOld, openPeer, openPeer);
   const mixed = '+a0 +b20 +c40 a60 b80 c100 a120 b140 c160 a180 b200 c220';
   const runs = await play(world, peers, `${mixed} b260 c280 b320 c340`);
-  expect(runs).toBe('a60 b80 c100 a120 b140 c160 a180 b200 c220 c280 c340');
+  expect(runs).toBe('a60 b80 c100 c160 c220 c280 c340');
 });
 
 test('cron calls run once each while old and new peers take turns', async () => {

@@ -33,9 +33,9 @@ export const unprovenEnds: Readonly<Record<string, Case>> = {
     await holder.end('kill');
   },
   'a killed lockmesh run': async (machine) => (await machine.run('x')).end('kill'),
-  'an exit with the mark of 0.8.0': async (machine) => {
+  'an exit with a marked socket file': async (machine) => {
     const holder = await machine.start();
-    // 0.8.0 sets this mode if it exits while a child process or a thread is running.
+    // A closed peer leaves this mode if it cannot delete its file.
     chmodSync((await holder.ask('state')).file, 0o700);
     await holdAndEnd(holder, 'exit');
   },

@@ -87,17 +87,22 @@ async function adopt(libraries: readonly (typeof current)[]): Promise<void> {
   );
 }
 
-/** A rollback after a crash. The last release knows no lists, so it grants the lock at once. */
-export async function requireStartBesideLists({ entry }: BuiltRelease): Promise<void> {
-  await using machine = new Machine();
-  machine.env = production;
-  const holder = await machine.start();
-  const token = await holder.ask('hold', 'x');
-  await until('the lock is listed', () => namesInUse(machine.folder).includes('x'));
-  const member = await machine.start({ library: entry });
-  assert.equal(await member.ask('isFree', 'x'), false);
-  await member.ask('close');
-  await holder.end('kill');
-  const old = await machine.start({ library: entry });
-  assert((await old.ask('hold', 'x')) > token, 'The token must increase');
+/** An upgrade and a rollback after a crash, in which only the list protects the holder's lock. */
+export async function requireSharedLists({ entry }: BuiltRelease): Promise<void> {
+  const released = { library: entry };
+  for (const [writer, reader] of [
+    [released, {}],
+    [{}, released],
+  ]) {
+    await using machine = new Machine();
+    machine.env = production;
+    const holder = await machine.start(writer);
+    const token = await holder.ask('hold', 'x');
+    await until('the lock is listed', () => namesInUse(machine.folder).includes('x'));
+    const killedAt = performance.now();
+    await holder.end('kill');
+    const next = await machine.start(reader);
+    assert((await next.ask('hold', 'x')) > token, 'The token must increase');
+    assertWaitedForLease(performance.now() - killedAt);
+  }
 }

@@ -15,7 +15,7 @@ import {
 import { isRoot } from '../../support/systems.ts';
 import { times } from '../processes/discovery/fleet.ts';
 import { requireProgressBeside } from '../processes/discovery/lasting-faults.ts';
-import { requireAdoptions, requireStartBesideLists } from './adoptions.ts';
+import { requireAdoptions, requireSharedLists } from './adoptions.ts';
 import { requireBootstraps } from './bootstraps.ts';
 import { requireClosedPort } from './doctor.ts';
 import { requireStalledBootstraps } from './exited-voters.ts';
@@ -95,9 +95,6 @@ describe.concurrent('single host:', () => {
   test('late runs start once with the notes of either version', inTurn, async () => {
     await requireSharedNotes(last);
   });
-  test('the last release starts beside lists of locks', inTurn, async () => {
-    await requireStartBesideLists(last);
-  });
   test('bootstraps of either version keep all locks', inTurn, () => requireBootstraps(last));
   test('stalled bootstraps of either version', inTurn, () => requireStalledBootstraps(last));
 });
@@ -108,6 +105,7 @@ describe('single host, alone:', () => {
   test('kills of either version', () => requireKills(last));
   test('both versions schedule a new job at once', () => requireNewJobs(last));
   test('an adopted lock breaks no link to the last release', () => requireAdoptions(last));
+  test('lists of locks in use are read by either version', () => requireSharedLists(last));
 });
 
 describe.concurrent('discovery:', () => {
