@@ -12,7 +12,7 @@ import { lostVoterJobCases } from './lost-voter-jobs.ts';
 import { mistakes } from './mistakes.ts';
 import { registryCases } from './registry.ts';
 
-// The cases mostly wait for leases.
+// The cases mostly wait for leases, but each needs about 15% of a core.
 vi.setConfig({ maxConcurrency: 8 });
 
 const plan = { times: isFull ? times.defaults : times.short };

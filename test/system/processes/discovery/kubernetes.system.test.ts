@@ -54,34 +54,30 @@ const securityContext = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-/** Resolves when the latest cluster has finished its first step. */
+/** Resolves when the latest cluster has started. */
 let lastStart: Promise<void> = Promise.resolve();
 
-// The longest case comes first.
-testCluster('pods that query the API', coldStart, [
-  updates,
-  moves,
-  lateAddress,
-  crash,
-  strangers,
-  mistakes,
-  outage,
-]);
-testCluster('voter pods and a removed label, with the API', narrowSelector, [
-  skippedStep,
-  addVoterPods,
-  updatesWithVoterPods,
-  removeVoterPods,
-  removedLabel,
-]);
-testCluster('failures of pods, with the API', admission, [withoutClose, slowBoot, deadNode]);
-testCluster('pods that query the DNS', startByName, [scaleByName]);
+// The first case takes the most CPU time. It finishes before the second case's tightest limits.
+testCluster('pods that query the DNS', [byName]);
+testCluster(
+  'pods that query the API',
+  [updates, moves, lateAddress, crash, strangers, mistakes, outage],
+  coldStart,
+);
+testCluster(
+  'voter pods and a removed label, with the API',
+  [skippedStep, addVoterPods, updatesWithVoterPods, removeVoterPods, removedLabel],
+  narrowSelector,
+);
+testCluster('failures of pods, with the API', [admission, withoutClose, slowBoot, deadNode]);
 
 /**
  * The clusters run concurrently, because their steps mostly wait. They start one at a time, because
  * a starting control plane saturates the CPU, and a cold start has a time limit.
+ *
+ * @param start a first step, which finishes before the next cluster starts
  */
-function testCluster(title: string, start: Step, steps: readonly Step[]): void {
+function testCluster(title: string, steps: readonly Step[], start?: Step): void {
   test.concurrent(title, async () => {
     const previous = lastStart;
     const started = Promise.withResolvers<void>();
@@ -89,7 +85,7 @@ function testCluster(title: string, start: Step, steps: readonly Step[]): void {
     await previous;
     const play = async (recipes: Recipes, site: Site): Promise<void> => {
       const cluster = await createCluster(recipes, site);
-      await start(cluster);
+      await start?.(cluster);
       started.resolve();
       for (const step of steps) await step(cluster);
       cluster.logbook.judge();
@@ -526,22 +522,18 @@ async function removedLabel(cluster: Cluster): Promise<void> {
   }
 }
 
-function startByName(cluster: Cluster): Promise<void> {
-  return rollOutByName(cluster, 'kubectl apply, 3 pods', 3, apply(cluster, 'kubernetes-dns.yaml'));
-}
-
-async function scaleByName(cluster: Cluster): Promise<void> {
-  await rollOutByName(cluster, '3 → 8 pods', 8, `${scale}=8`);
-  await rollOutByName(cluster, 'an update of 8 pods', 8, `${setImage}=billing:2`);
-  await rollOutByName(cluster, '8 → 1 pods', 1, `${scale}=1`);
-  await rollOutByName(cluster, 'an update of 1 pod', 1, 'rollout restart deployment/billing');
-}
-
-function rollOutByName(cluster: Cluster, name: string, count: number, command: string) {
-  return cluster.logbook.runStep(name, 'nothing', async () => {
-    await rollOut(cluster, count, command);
-    return { warnings: cacheWarnings };
-  });
+async function byName(cluster: Cluster): Promise<void> {
+  const rollOutStep = (name: string, count: number, command: string): Promise<void> => {
+    return cluster.logbook.runStep(name, 'nothing', async () => {
+      await rollOut(cluster, count, command);
+      return { warnings: cacheWarnings };
+    });
+  };
+  await rollOutStep('kubectl apply, 3 pods', 3, apply(cluster, 'kubernetes-dns.yaml'));
+  await rollOutStep('3 → 8 pods', 8, `${scale}=8`);
+  await rollOutStep('an update of 8 pods', 8, `${setImage}=billing:2`);
+  await rollOutStep('8 → 1 pods', 1, `${scale}=1`);
+  await rollOutStep('an update of 1 pod', 1, 'rollout restart deployment/billing');
 }
 
 function apply({ recipes }: Cluster, file: string): string {
