@@ -1,6 +1,5 @@
 /** The cases of the container suite. Kubernetes comes last, because its daemons keep running. */
 
-import type { Cases } from '../../support/run-cases.ts';
 import { composeEvents, inDevelopment, untouchedCompose, withoutVolume } from './compose.ts';
 import { crashingJob } from './crashing-job.ts';
 import {
@@ -12,7 +11,7 @@ import {
 } from './first-program.ts';
 import { kubernetesEvents } from './kubernetes.ts';
 
-export const cases: Cases = {
+export const cases: Readonly<Record<string, () => Promise<void>>> = {
   'the untouched Compose recipe takes a lock, and passes doctor': untouchedCompose,
   'without a volume, a production container needs a directory of its own': withoutVolume,
   'without a volume, development containers start, and their overlap is detected': inDevelopment,

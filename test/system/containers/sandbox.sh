@@ -3,7 +3,7 @@
 # When they exit, the kernel kills all other processes, and drops all mounts and firewall rules.
 set -euo pipefail
 if [ $$ != 1 ] || [ -n "$(ip route)" ]; then
-  echo 'This script needs its own namespaces. Run: npm run test:containers' >&2 && exit 2
+  echo 'This script needs its own namespaces. Run main.ts instead.' >&2 && exit 2
 fi
 
 # One address, and no route out.

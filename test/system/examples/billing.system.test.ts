@@ -1,6 +1,6 @@
 /**
- * `npm run test:billing`: the manual's recipe finds twelve bugs in examples/billing within ten
- * seeds each, and passes the correct service. It starts a private PostgreSQL server.
+ * The manual's recipe finds twelve bugs in examples/billing within ten seeds each, and passes the
+ * correct service. It starts a private PostgreSQL server.
  */
 
 import assert from 'node:assert/strict';
@@ -10,9 +10,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { runSim, SimFailure, type SimOptions } from 'lockmesh/sim';
+import { beforeAll, expect, test } from 'vitest';
 import { startPostgres } from '../../support/postgres.ts';
 import { projectRoot } from '../../support/project-root.ts';
-import { type Cases, readFlags, runCases } from '../../support/run-cases.ts';
 
 interface Bug {
   readonly file: string;
@@ -168,30 +168,28 @@ async function countFinds(copy: string): Promise<number> {
   return tests.filter((it) => it.failureMessages.join().includes('to deeply equal []')).length;
 }
 
-const flags = readFlags('[--seeds 50]', { seeds: { type: 'string', default: '50' } });
-const seeds = Number(flags.seeds);
-const cases: Cases = {
-  async 'the correct service passes'() {
-    await simulate(example, { seeds });
-    const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage();
-    const runMs = Math.round((systemCPUTime + userCPUTime) / 1_000 / seeds / 2);
-    console.log(`${runMs} ms of CPU time per run, and ${Math.round(maxRSS / 1_024)} MiB at most`);
-  },
-};
-for (const [name, bug] of Object.entries(bugs)) {
+beforeAll(async () => {
+  const { stop, url } = await startPostgres();
+  process.env.TEST_DATABASE_URL = url;
+  return stop;
+});
+
+test('the correct service passes', async () => {
+  const seeds = 50;
+  await simulate(example, { seeds });
+  const { maxRSS, systemCPUTime, userCPUTime } = process.resourceUsage();
+  const runMs = Math.round((systemCPUTime + userCPUTime) / 1_000 / seeds / 2);
+  console.log(`${runMs} ms of CPU time per run, and ${Math.round(maxRSS / 1_024)} MiB at most`);
+});
+
+test.for(Object.entries(bugs))("the example's test finds %s", async ([, bug]) => {
   // Ten consecutive seeds visit each of a job's writes.
   const seedsMax = bug.symptom.test('billed twice') ? 10 : 5;
-  cases[`the test finds ${name}`] = async () => {
-    console.log(`Seed ${await withBug(bug, (copy) => find(copy, bug, seedsMax))} fails`);
-  };
-  if (!manualBugs.includes(name)) continue;
-  cases[`the manual's test finds ${name}`] = async () => {
-    const count = await withBug(bug, countFinds);
-    console.log(`${count} of 20 seeds fail`);
-    assert(count >= 15, 'At least 15 seeds must find the bug');
-  };
-}
-const server = await startPostgres();
-process.once('exit', server.stop).once('SIGINT', () => process.exit(130));
-process.env.TEST_DATABASE_URL = server.url;
-await runCases(cases, flags);
+  console.log(`Seed ${await withBug(bug, (copy) => find(copy, bug, seedsMax))} fails`);
+});
+
+test.for(manualBugs)("the manual's test finds %s in most seeds", async (name) => {
+  const count = await withBug(bugs[name], countFinds);
+  console.log(`${count} of 20 seeds fail`);
+  expect(count).toBeGreaterThanOrEqual(15);
+});

@@ -1,9 +1,10 @@
 /** Checks the behavior of two instances of project/service.mjs in one host environment. */
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { until } from '../../support/until.ts';
 import { place } from '../install/place.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
@@ -21,7 +22,7 @@ const withoutTelemetry = {
 };
 
 export async function checkInstances(host: Host): Promise<void> {
-  const cwd = install(host.project);
+  const cwd = await install(host.project);
   const folder = mkdtempSync(join(place, 'run-'));
   const env = {
     ...withoutTelemetry,
@@ -29,9 +30,7 @@ export async function checkInstances(host: Host): Promise<void> {
     PM2_HOME: join(folder, 'pm2'),
     RUN_FOLDER: folder,
   };
-  if (host.build) {
-    execFileSync('unshare', isolate(host.build), { cwd, env, encoding: 'utf8', stdio: 'pipe' });
-  }
+  if (host.build) await promisify(execFile)('unshare', isolate(host.build), { cwd, env });
   writeFileSync(join(folder, 'notes'), '');
   const notes = () => readFileSync(join(folder, 'notes'), 'utf8');
   const shell = spawn('unshare', isolate(`${host.start}; wait`), { cwd, env });

@@ -1,9 +1,9 @@
 /** Copies of ./project, with the tarball of the last build. Several hosts share one install. */
 
-import { cpSync, existsSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
-import { place, run, shareRegistry } from '../install/place.ts';
+import { place, run } from '../install/place.ts';
 
 export interface Project {
   readonly name: string;
@@ -16,18 +16,22 @@ const clients: Project = {
   name: 'clients',
   packages: ['pnpm@12.31.0', '@yarnpkg/cli-dist@4.19.0'],
 };
-let tarball: string | undefined;
+const installs = new Map<string, Promise<string>>();
+let packing: Promise<string> | undefined;
 
 /** @returns the directory of the project */
-export function install({ name, packages, client }: Project): string {
+export function install(project: Project): Promise<string> {
+  return installs.getOrInsertComputed(project.name, () => create(project));
+}
+
+async function create({ name, packages, client }: Project): Promise<string> {
+  packing ??= run('.', 'npm', 'pack', '--silent', '--ignore-scripts', projectRoot());
+  const tarball = (await packing).trim();
   const folder = join(place, name);
-  if (existsSync(folder)) return folder;
-  tarball ??= run('.', 'npm', 'pack', '--silent', '--ignore-scripts', projectRoot()).trim();
   cpSync(join(projectRoot(), 'test/system/hosts/project'), folder, { recursive: true });
   const plugin = client ? 'link:./plugin' : 'file:./plugin';
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name, dependencies: { plugin } }));
-  if (client) shareRegistry();
-  const command = client ? join(install(clients), 'node_modules/.bin', client) : 'npm';
-  run(name, command, client ? 'add' : 'install', `../${tarball}`, ...packages);
+  const command = client ? join(await install(clients), 'node_modules/.bin', client) : 'npm';
+  await run(name, command, client ? 'add' : 'install', `../${tarball}`, ...packages);
   return folder;
 }

@@ -1,15 +1,14 @@
 /**
- * `npm run test:install`: installs the package in a temporary directory as a user would, and uses
- * it there. It tests the last commit, needs Git and the npm registry, and stops at the first
- * command that fails. versions.ts tries other package managers, and other versions of the optional
- * peer dependencies.
+ * Installs the package in a temporary directory as a user would, and uses it there. It tests the
+ * last commit, and needs Git and the npm registry. versions.system.test.ts tries other package
+ * managers, and other versions of the optional peer dependencies.
  */
 
-import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
 import { firstLock, programIn, requireTurns } from '../../support/first-lock.ts';
-import { readFlags, select } from '../../support/run-cases.ts';
-import { createProject, fail, place, requireQuietInstall, run } from './place.ts';
+import { createPlace, createProject, place, requireQuietInstall, run } from './place.ts';
 
 /** What the check itself uses, in the versions that it was written for. */
 const tools = {
@@ -40,103 +39,107 @@ const compilations = [
   ['typescript', 'simulation.test.mts', { ...strict, module: 'nodenext', lib: ['esnext', 'dom'] }],
 ] as const;
 
+let installLog: string;
+
+beforeAll(createPlace);
+
+// The lines of README.md create the project first-lock, and install from a tarball.
+beforeAll(async () => {
+  await run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
+  installLog = await run('clone', 'sh', '-ec', firstLock.install);
+});
+
+// On a busy machine, a peer would warn that it joins slowly, so nothing runs beside this test.
+test("README's lines install a tarball, and its program runs", { tags: 'smoke' }, async () => {
+  requireQuietInstall('first-lock', installLog);
+  expect(await run('clone', 'git', 'status', '--porcelain')).toBe('');
+  cpSync('test/system/install/user', join(place, 'first-lock'), { recursive: true });
+  writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
+  await run('first-lock', process.execPath, 'no-metrics.mjs');
+  const path = `PATH=${dirname(process.execPath)}`;
+  requireTurns(await run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
+  await takeLocks('first-lock');
+  await run('first-lock', process.execPath, 'shared-server.mjs');
+  await run('first-lock', process.execPath, 'ask-the-command.mjs');
+});
+
+test('the installed demo is safe', async () => {
+  expect(await runCli('first-lock', 'demo', '--once')).toMatch(/Safe\. Finished in/);
+});
+
+test.concurrent('a clone packs, and installs by its Git URL', async () => {
+  await run('.', 'git', 'clone', '--quiet', process.cwd(), 'fresh');
+  // A fresh clone has no bundler yet. Its install must survive the flags, and keep out of the JSON.
+  const pack = 'npm pack --dry-run --json 2>../pack.log || { cat ../pack.log; false; }';
+  const [packed] = JSON.parse(await run('fresh', 'sh', '-c', pack));
+  console.log(`${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
+  expect(await runCli('fresh', 'keygen')).toMatch(/^\w{64}\n/);
+
+  createProject('git', {});
+  const url = `git+file://${join(place, 'fresh')}`;
+  requireQuietInstall('git', await run('git', 'npm', 'install', url));
+  expect(await runCli('git', 'keygen')).toMatch(/^\w{64}\n/);
+  await takeLocks('git');
+});
+
+test.concurrent('test runners, compilers and bundlers accept the package', async () => {
+  const { version } = JSON.parse(readFileSync(join(place, 'clone/package.json'), 'utf8'));
+  const tarball = join(place, 'first-lock', `lockmesh-${version}.tgz`);
+  createProject('tools', tools);
+  await run('tools', 'npm', 'install', tarball);
+  // Jest reports an open handle without failing.
+  const report = await run('tools', 'npx', 'jest', '--detectOpenHandles', 'jest.test.cjs');
+  expect(report).not.toContain('open handle');
+  await run('tools', 'npx', 'vitest', 'run', 'simulation.test.mts');
+  for (const [typescript, file, options] of compilations) await compile(typescript, file, options);
+  await runBundled('bundled.mjs');
+  await useMetrics('prom-client', '@prometheus-io/client');
+  await useMetrics('@prometheus-io/client', 'prom-client');
+  await run('tools', 'npx', 'publint', '--strict', tarball);
+  // vitest is an ES module, and so is what meets it.
+  const exceptVitest = ['--exclude-entrypoints', 'sim/vitest'];
+  await run('tools', 'npx', 'attw', tarball, '--profile', 'node16', ...exceptVitest);
+});
+
 /** With `--no`, npx never installs a package of this name from the registry. */
-function runCommand(folder: string, args: string, wanted: RegExp): void {
-  const printed = run(folder, 'npx', '--no', '--offline', '--', 'lockmesh', ...args.split(' '));
-  if (!wanted.test(printed)) fail(`lockmesh ${args} did not print ${wanted}:\n${printed}`);
+function runCli(folder: string, ...args: string[]): Promise<string> {
+  return run(folder, 'npx', '--no', '--offline', '--', 'lockmesh', ...args);
 }
 
-function compile(typescript: string, file: string, compilerOptions: { module: string }): void {
+async function compile(typescript: string, file: string, compilerOptions: { module: string }) {
   const config = `${typescript}-${compilerOptions.module}-${file}.json`;
   writeFileSync(join(place, 'tools', config), JSON.stringify({ compilerOptions, files: [file] }));
-  run('tools', process.execPath, `node_modules/${typescript}/bin/tsc`, '-p', config);
+  await run('tools', process.execPath, `node_modules/${typescript}/bin/tsc`, '-p', config);
 }
 
 /** Bundles as docs/install.md says, and runs the bundle where it finds no package. */
-function runBundled(file: string): void {
+async function runBundled(file: string): Promise<void> {
   const banner =
     "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);";
   const asModule = ['--bundle', '--platform=node', '--format=esm', '--outfile=../bundle.mjs'];
-  run('tools', 'node_modules/.bin/esbuild', file, ...asModule, `--banner:js=${banner}`);
-  run('.', process.execPath, 'bundle.mjs');
+  await run('tools', 'node_modules/.bin/esbuild', file, ...asModule, `--banner:js=${banner}`);
+  await run('.', process.execPath, 'bundle.mjs');
 }
 
 /** Uses the metrics with one client for Prometheus: beside the other client, and then alone. */
-function useMetrics(client: string, other: string): void {
+async function useMetrics(client: string, other: string): Promise<void> {
   const name = `metrics-${client.replaceAll(/\W/g, '')}`;
   const program = readFileSync('test/system/install/user/metrics.mts', 'utf8');
   writeFileSync(join(place, 'tools', `${name}.mts`), program.replace('prom-client', client));
-  run('tools', 'node_modules/.bin/esbuild', `${name}.mts`, `--outfile=${name}.mjs`);
-  const use = (): void => {
-    run('tools', process.execPath, `${name}.mjs`);
-    runBundled(`${name}.mjs`);
+  await run('tools', 'node_modules/.bin/esbuild', `${name}.mts`, `--outfile=${name}.mjs`);
+  const use = async (): Promise<void> => {
+    await run('tools', process.execPath, `${name}.mjs`);
+    await runBundled(`${name}.mjs`);
   };
-  use();
+  await use();
   const [installed, hidden] = [join(place, 'tools/node_modules', other), join(place, 'hidden')];
   renameSync(installed, hidden);
-  use();
-  compile('typescript', `${name}.mts`, { ...strict, module: 'nodenext' });
+  await use();
+  await compile('typescript', `${name}.mts`, { ...strict, module: 'nodenext' });
   renameSync(hidden, installed);
 }
 
-function takeLocks(folder: string): void {
-  run(folder, process.execPath, 'take-a-lock.mjs');
-  run(folder, process.execPath, 'take-a-lock.cjs');
+async function takeLocks(folder: string): Promise<void> {
+  await run(folder, process.execPath, 'take-a-lock.mjs');
+  await run(folder, process.execPath, 'take-a-lock.cjs');
 }
-
-function useClone(): void {
-  // A fresh clone has no bundler yet. Its install must survive the flags, and keep out of the JSON.
-  const pack = 'npm pack --dry-run --json 2>../pack.log || { cat ../pack.log; false; }';
-  const [packed] = JSON.parse(run('clone', 'sh', '-c', pack));
-  console.log(`       ${packed.entryCount} files, ${packed.unpackedSize} bytes unpacked`);
-  runCommand('clone', 'keygen', /^\w{64}\n/);
-
-  createProject('git', {});
-  requireQuietInstall('git', run('git', 'npm', 'install', `git+file://${join(place, 'clone')}`));
-  runCommand('git', 'keygen', /^\w{64}\n/);
-  takeLocks('git');
-}
-
-function useTarball(): void {
-  // The lines of README.md create the project first-lock, and install from a tarball.
-  requireQuietInstall('first-lock', run('clone', 'sh', '-ec', firstLock.install));
-  cpSync('test/system/install/user', join(place, 'first-lock'), { recursive: true });
-  writeFileSync(join(place, 'first-lock', firstLock.file), programIn(join(place, 'locks')));
-  run('first-lock', process.execPath, 'no-metrics.mjs');
-  const path = `PATH=${dirname(process.execPath)}`;
-  requireTurns(run('first-lock', 'env', path, '/bin/sh', '-c', firstLock.start));
-  takeLocks('first-lock');
-  run('first-lock', process.execPath, 'shared-server.mjs');
-  run('first-lock', process.execPath, 'ask-the-command.mjs');
-}
-
-function useTools(): void {
-  if (!existsSync(join(place, 'first-lock'))) useTarball();
-  const { version } = JSON.parse(readFileSync(join(place, 'clone/package.json'), 'utf8'));
-  const tarball = join(place, 'first-lock', `lockmesh-${version}.tgz`);
-  runCommand('first-lock', 'demo --once', /Safe\. Finished in/);
-  createProject('tools', tools);
-  run('tools', 'npm', 'install', tarball);
-  // Jest reports an open handle without failing.
-  const report = run('tools', 'npx', 'jest', '--detectOpenHandles', 'jest.test.cjs');
-  if (report.includes('open handle')) fail(`Jest found an open handle:\n${report}`);
-  run('tools', 'npx', 'vitest', 'run', 'simulation.test.mts');
-  for (const [typescript, file, options] of compilations) compile(typescript, file, options);
-  runBundled('bundled.mjs');
-  useMetrics('prom-client', '@prometheus-io/client');
-  useMetrics('@prometheus-io/client', 'prom-client');
-  run('tools', 'npx', 'publint', '--strict', tarball);
-  // vitest is an ES module, and so is what meets it.
-  const exceptVitest = ['--exclude-entrypoints', 'sim/vitest'];
-  run('tools', 'npx', 'attw', tarball, '--profile', 'node16', ...exceptVitest);
-}
-
-const cases = [
-  { name: 'a clone packs, and installs by its Git URL', use: useClone },
-  { name: "README's lines install a tarball, and its program runs", use: useTarball },
-  { name: 'the demo, test runners, compilers and bundlers accept the package', use: useTools },
-];
-const selected = select(cases, readFlags());
-run('.', 'git', 'clone', '--quiet', process.cwd(), 'clone');
-for (const { use } of selected) use();
-console.log('The package can be installed and used');

@@ -1,12 +1,14 @@
 /** A real PostgreSQL or MariaDB server for one check, with its files in a temporary directory. */
 
-import { execFileSync, spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { nobody, startPostgres } from '../../support/postgres.ts';
+import { isRoot } from '../../support/systems.ts';
 import { until } from '../../support/until.ts';
 import { withCleanUp } from '../processes/clean-up.ts';
 import type { Recipes } from './recipes.ts';
@@ -65,12 +67,11 @@ async function withMariaDbServer(use: (access: object) => Promise<void>): Promis
   const home = mkdtempSync(join(tmpdir(), 'lockmesh-database-'));
   const remove = () => rmSync(home, { recursive: true, force: true, maxRetries: 3 });
   await withCleanUp(remove, async () => {
-    const isRoot = process.getuid?.() === 0;
     if (isRoot) chownSync(home, nobody, nobody);
     const options = isRoot ? { cwd: home, uid: nobody, gid: nobody } : { cwd: home };
     const inHome = ['--no-defaults', `--datadir=${home}`];
     const installFlags = [...inHome, '--force', '--auth-root-authentication-method=normal'];
-    execFileSync('mariadb-install-db', installFlags, { ...options, stdio: 'pipe' });
+    await promisify(execFile)('mariadb-install-db', installFlags, options);
     const socketPath = `${home}/socket`;
     const serverFlags = [...inHome, '--skip-networking', `--socket=${socketPath}`];
     const server = spawn('mariadbd', serverFlags, { ...options, stdio: 'ignore' });

@@ -1,7 +1,7 @@
 /**
  * The example server runs as documented, and the deployment pages quote examples/deploy
  * exactly.
- * `npm run test:recipes` runs those files with the real tools.
+ * recipes.system.test.ts runs those files with the real tools.
  */
 
 import { once } from 'node:events';
@@ -34,7 +34,7 @@ test('the deployment pages quote whole files, or lines of a manifest', () => {
 
 test('install.md shows the bundler banner that test/system/install uses', () => {
   const [, banner = 'no banner in install.md'] = /--banner:js="(.+)"/.exec(bundle) ?? [];
-  expect(textOf('test/system/install/main.ts')).toContain(banner);
+  expect(textOf('test/system/install/install.system.test.ts')).toContain(banner);
 });
 
 test('install.md names the file that `npm pack` writes', () => {

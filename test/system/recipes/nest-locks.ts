@@ -2,15 +2,15 @@
  * Runs the recipe for `@nestjs/locks` with the real package: its contract suite, and then three
  * instances through a pause, a kill and a deploy.
  *
- * If the registry lacks the package, the case is skipped. `NEST_LOCKS=TARBALL` installs a copy.
+ * If the registry lacks the package, the test is skipped. `NEST_LOCKS=TARBALL` installs a copy.
  */
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { TestContext } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
-import { Unavailable } from '../../support/run-cases.ts';
 import { until } from '../../support/until.ts';
 import { edit, installed, save, saveFiles, start } from './frameworks.ts';
 import { nestPackages, writeProject } from './nest.ts';
@@ -23,7 +23,7 @@ const server = { args: ['dist/main.js'], env: { NODE_ENV: 'production' }, probe:
 /** Longer than the default lease, and shorter than Nest's default `ttl`. */
 const pauseMs = 12_000;
 
-export async function withNestLocks(): Promise<void> {
+export async function withNestLocks({ skip }: TestContext): Promise<void> {
   const packages = [...nestPackages, '@nestjs/schedule@12.0.2', nestLocks];
   await Recipes.use(packages, async (recipes) => {
     await buildProject(recipes);
@@ -32,7 +32,7 @@ export async function withNestLocks(): Promise<void> {
     await recipes.run(process.execPath, 'dist/contract.js');
   }).catch((error) => {
     if (!/ 404 .*'@nestjs\/locks@/.test(error.stderr)) throw error;
-    throw new Unavailable(`the registry lacks ${nestLocks}. Set NEST_LOCKS to its tarball`);
+    skip(`the registry lacks ${nestLocks}. Set NEST_LOCKS to its tarball`);
   });
 }
 

@@ -5,32 +5,38 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Peer, PeerOptions } from 'lockmesh';
 import type { Page } from 'playwright-core';
+import { afterAll, test, vi } from 'vitest';
 import { noRoomError } from '../../../src/peer/jobs/singletons/job-warnings.ts';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import { freePorts } from '../../support/free-ports.ts';
-import { build, folderUntilExit, lastRelease } from '../../support/released.ts';
+import { build, folderUntilExit, lastRelease, removeFolders } from '../../support/released.ts';
 import { type Site, secret } from '../../support/site.ts';
 
-export const pageEventCases: Readonly<Record<string, () => Promise<void>>> = {
-  'the dashboard shows warnings in its time zone, and each only once': () =>
-    inChromium(withWarnings),
-  'the dashboard shows a crashed member in single-host mode': () =>
-    withFleet('directory', (fleet) => afterCrash(fleet, 'member')),
-  'the dashboard shows a crashed voter in single-host mode': () =>
-    withFleet('directory', (fleet) => afterCrash(fleet, 'voter')),
-  'the dashboard shows a crashed member with a discovery function': () =>
-    withFleet('function', (fleet) => afterCrash(fleet, 'member')),
-  'the dashboard shows a crashed voter with a discovery function': () =>
-    withFleet('function', (fleet) => afterCrash(fleet, 'voter')),
-  'the dashboard shows no fault after a scale-down in single-host mode': () =>
-    withFleet('directory', afterScaleDown),
-  'the dashboard shows no fault after a scale-down with a discovery function': () =>
-    withFleet('function', afterScaleDown),
-  'the dashboard shows a crash of one of three processes in single-host mode': () =>
-    withFleet('directory', withOneOfThreeKilled),
-  "the dashboard tells a shutdown from a crash of the last release's peers": async () =>
-    withFleet('function', withOneOfThreeKilled, (await build(lastRelease)).entry),
-};
+// Each fleet has four processes with a short lease, and a browser.
+vi.setConfig({ maxConcurrency: 3 });
+
+afterAll(removeFolders);
+
+// It changes the time zone of this process.
+test('the dashboard shows warnings in its time zone, and each only once', () =>
+  inChromium(withWarnings));
+
+test.concurrent('the dashboard shows a crashed member in single-host mode', () =>
+  withFleet('directory', (fleet) => afterCrash(fleet, 'member')));
+test.concurrent('the dashboard shows a crashed voter in single-host mode', () =>
+  withFleet('directory', (fleet) => afterCrash(fleet, 'voter')));
+test.concurrent('the dashboard shows a crashed member with a discovery function', () =>
+  withFleet('function', (fleet) => afterCrash(fleet, 'member')));
+test.concurrent('the dashboard shows a crashed voter with a discovery function', () =>
+  withFleet('function', (fleet) => afterCrash(fleet, 'voter')));
+test.concurrent('the dashboard shows no fault after a scale-down in single-host mode', () =>
+  withFleet('directory', afterScaleDown));
+test.concurrent('the dashboard shows no fault after a scale-down with a discovery function', () =>
+  withFleet('function', afterScaleDown));
+test.concurrent('the dashboard shows a crash of one of three processes in single-host mode', () =>
+  withFleet('directory', withOneOfThreeKilled));
+test.concurrent('the dashboard tells a shutdown from a crash in the last release', async () =>
+  withFleet('function', withOneOfThreeKilled, (await build(lastRelease)).entry));
 
 const events = 'Lost locks and warnings';
 

@@ -3,23 +3,31 @@
 import assert from 'node:assert/strict';
 import type { Peer } from 'lockmesh';
 import type { Page } from 'playwright-core';
+import { test } from 'vitest';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import type { Site } from '../../support/site.ts';
 
-export const pageFindCases: Readonly<Record<string, () => Promise<void>>> = {
-  'the lock search lists an exact name first among 200 locks': () =>
-    inChromium((page, site) => byExactName(page, site, 200)),
-  'the lock search finds an exact name beyond the limit of a query': () =>
-    inChromium((page, site) => byExactName(page, site, 1_200)),
-  'the lock search finds long names, whose rows show their ends': () => inChromium(byLongName),
-  'the lock search says that the lock it found has become free': () => inChromium(untilFree),
-  'a search that is longer than any name finds nothing': () => inChromium(withLongSearch),
-  'the lock search leaves the arrow keys and the job search alone': () => inChromium(withKeys),
-  'the lock search and the job search filter stale rows': () => inChromium(whileStale),
-  'the lock table keeps the name of a released semaphore': () => inChromium(withSemaphore),
-  'the lock table and the handoffs show a short name whole': () => inChromium(withShortName),
-  'the tables and the header fit a width of 320 px': () => inChromium(onSmallPhone),
-};
+// It changes the time zone of this process.
+test('the tables and the header fit a width of 320 px', () => inChromium(onSmallPhone));
+
+test.concurrent('the lock search lists an exact name first among 200 locks', () =>
+  inChromium((page, site) => byExactName(page, site, 200)));
+test.concurrent('the lock search finds an exact name beyond the limit of a query', () =>
+  inChromium((page, site) => byExactName(page, site, 1_200)));
+test.concurrent('the lock search finds long names, whose rows show their ends', () =>
+  inChromium(byLongName));
+test.concurrent('the lock search says that the lock it found has become free', () =>
+  inChromium(untilFree));
+test.concurrent('a search that is longer than any name finds nothing', () =>
+  inChromium(withLongSearch));
+test.concurrent('the lock search leaves the arrow keys and the job search alone', () =>
+  inChromium(withKeys));
+test.concurrent('the lock search and the job search filter stale rows', () =>
+  inChromium(whileStale));
+test.concurrent('the lock table keeps the name of a released semaphore', () =>
+  inChromium(withSemaphore));
+test.concurrent('the lock table and the handoffs show a short name whole', () =>
+  inChromium(withShortName));
 
 const lockSearch = (page: Page) => page.getByRole('searchbox', { name: 'Find a lock' });
 const jobSearch = (page: Page) => page.getByRole('searchbox', { name: 'Find a job' });

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { JobsReport } from 'lockmesh/observer';
 import type { Page } from 'playwright-core';
+import { test } from 'vitest';
 import { Child } from '../../support/child.ts';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import type { Site } from '../../support/site.ts';
@@ -14,13 +15,11 @@ import { until } from '../../support/until.ts';
 import { errorOf } from '../../support/waiting.ts';
 import type { Orders, Setup } from './job-story-instance.ts';
 
-export const pageJobsCases: Readonly<Record<string, () => Promise<void>>> = {
-  "the jobs card shows a failing job's last success, and no next run for a removed job": () =>
-    inChromium(withTroubledJobs),
-  'the jobs card lists an exact name first': () => inChromium(withSimilarNames),
-  'the jobs card and the CLI list the recent runs after every process has restarted': () =>
-    inChromium(afterRestart),
-};
+test.concurrent('the jobs card shows a last success, and no next run for a removed job', () =>
+  inChromium(withTroubledJobs));
+test.concurrent('the jobs card lists an exact name first', () => inChromium(withSimilarNames));
+test.concurrent('the jobs card and the CLI list the recent runs after a full restart', () =>
+  inChromium(afterRestart));
 
 const yearly = '0 0 1 1 *';
 const phone = { width: 320, height: 780 };

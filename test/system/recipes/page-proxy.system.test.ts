@@ -9,13 +9,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
+import { test } from 'vitest';
 import { inChromium, password, see } from '../../support/chromium.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { issueCertificate } from '../../support/issue-certificate.ts';
 import { Site, secret, signIn } from '../../support/site.ts';
 import { nginxConfig } from './nginx.ts';
 
-export async function pageBehindNginx(): Promise<void> {
+test('the dashboard asks for its password behind a proxy on loopback', async () => {
   const site = new Site();
   const page = (await site.start('without-secret')).page();
   const [peer] = await site.startVoters();
@@ -38,13 +39,13 @@ export async function pageBehindNginx(): Promise<void> {
     }
     assert.equal((await fetch(`${url}/mounted?data`)).status, 403);
   }).finally(() => site.close());
-}
+});
 
-export function pageBehindHttps(): Promise<void> {
+test('a browser signs in to the dashboard behind an HTTPS proxy', async () => {
   // The proxy's certificate is self-signed, and the browser starts with a wrong password.
   const httpCredentials = { username: 'me', password: 'a typo' };
-  return inChromium(signInOverHttps, { httpCredentials, ignoreHTTPSErrors: true });
-}
+  await inChromium(signInOverHttps, { httpCredentials, ignoreHTTPSErrors: true });
+});
 
 async function signInOverHttps(page: Page, site: Site): Promise<void> {
   const [a, b] = await site.startVoters();

@@ -2,15 +2,16 @@
 
 import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
+import { test } from 'vitest';
 import type { Snapshot } from '../../../src/tools/page/snapshot.ts';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import type { Site } from '../../support/site.ts';
 
-export const pageReadingCases: Readonly<Record<string, () => Promise<void>>> = {
-  'the dashboard shows right-to-left names as they are written': () => inChromium(withRightToLeft),
-  'the lock table keeps a holder and a long wait readable': () => inChromium(afterLongWait),
-  'the lock search stays in view on a phone': () => inChromium(whileTyping),
-};
+test.concurrent('the dashboard shows right-to-left names as they are written', () =>
+  inChromium(withRightToLeft));
+test.concurrent('the lock table keeps a holder and a long wait readable', () =>
+  inChromium(afterLongWait));
+test.concurrent('the lock search stays in view on a phone', () => inChromium(whileTyping));
 
 /** Returns an element's characters in the order in which they are drawn, from left to right. */
 function asDrawn(element: Locator): Promise<string> {

@@ -3,19 +3,26 @@
 import assert from 'node:assert/strict';
 import type { Lock, Peer } from 'lockmesh';
 import type { Page } from 'playwright-core';
+import { test } from 'vitest';
 import { inChromium, inspect, password, see } from '../../support/chromium.ts';
 import type { Site } from '../../support/site.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
 
-export const pageCases: Readonly<Record<string, () => Promise<void>>> = {
-  'the dashboard shows a stuck lock, its hand-over and a lost quorum': () =>
-    inChromium(inAnIncident),
-  'the dashboard works by keyboard, and survives a lost connection': () => inChromium(byKeyboard),
-  'the dashboard shows markup and control characters as text': () => inChromium(withOddNames),
-  'the dashboard shows the last runs of 300 jobs, and finds one': () => inChromium(withJobs),
-  'the dashboard shows the attempt and the error of a schedule': () => inChromium(withSchedules),
-  'the dashboard stays small with 10,000 locks and 50 members': () => inChromium(atScale),
-};
+test('the dashboard shows a stuck lock, its hand-over and a lost quorum', { tags: 'smoke' }, () =>
+  inChromium(inAnIncident),
+);
+
+// Its 53 peers run in this process.
+test('the dashboard stays small with 10,000 locks and 50 members', () => inChromium(atScale));
+
+test.concurrent('the dashboard works by keyboard, and survives a lost connection', () =>
+  inChromium(byKeyboard));
+test.concurrent('the dashboard shows markup and control characters as text', () =>
+  inChromium(withOddNames));
+test.concurrent('the dashboard shows the last runs of 300 jobs, and finds one', () =>
+  inChromium(withJobs));
+test.concurrent('the dashboard shows the attempt and the error of a schedule', () =>
+  inChromium(withSchedules));
 
 /** The call ends when its peer closes. */
 function hold(peer: Peer, name: string, mode: 'exclusive' | 'shared' = 'exclusive'): void {

@@ -52,13 +52,15 @@ export function outliveHolder(): Promise<void> {
     return withDatabase(recipes, postgres, async (database) => {
       const query = await database.connect();
       await query('CREATE TABLE accounts (id INTEGER PRIMARY KEY, balance INTEGER)');
-      for (const [id, crash] of crashes.entries()) {
+      const deposits = crashes.map(async (crash, id) => {
         const { balance, tookMs } = await depositTwice({ recipes, database, id }, crash);
         const title = `${crash.signal} of the ${crash.role} in ${crash.stage}`;
         console.log(`      ${title}: ${balance} of 2 updates, after ${tookMs.toFixed()} ms`);
         assert.equal(balance, crash.stage === 'production' ? 2 : 1, title);
         if (crash.stage === 'production') assertWaitedForLease(tookMs);
-      }
+      });
+      await Promise.allSettled(deposits); // no peer outlives the database
+      await Promise.all(deposits);
     });
   });
 }
@@ -85,7 +87,8 @@ async function depositTwice(
   const setup = JSON.stringify({ access: database.access, discover, id });
   const child = recipes.start(['holder.mjs', setup], { NODE_ENV: stage });
   await until('the statement is running', async () => {
-    return (await query("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'")).count === 2;
+    const locks = `SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND objid = ${id}`;
+    return (await query(locks)).count === 2;
   });
   const peer = voter ?? (await startPeer());
 

@@ -1,9 +1,10 @@
 /**
- * `npm run test:last-release` runs tests of the last release against the current code.
+ * Runs tests of the last release against the current code. Needs the Git history, the npm registry
+ * and PostgreSQL's server programs.
  *
  * The programs in its README, manual and shipped examples must compile and run. Its tests for
  * locks, jobs and elections import internal modules, so a failure there can be a regression, an
- * accepted change or just a refactoring. Review each one before a release.
+ * accepted change or just a refactoring. They run only with `RELEASE_REVIEW=1`, before a release.
  */
 
 import assert from 'node:assert/strict';
@@ -11,18 +12,10 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import ts from 'typescript';
+import { afterAll, beforeAll, test } from 'vitest';
 import { projectRoot } from '../../support/project-root.ts';
-import { lastRelease, unpack } from '../../support/released.ts';
-import { readFlags, runCases } from '../../support/run-cases.ts';
-import {
-  compile,
-  confirm,
-  read,
-  runTests,
-  sourcesIn,
-  useCurrentBuild,
-  write,
-} from './released-runner.ts';
+import { lastRelease, removeFolders, unpack } from '../../support/released.ts';
+import { confirm, runTests, sourcesIn, useCurrentBuild, write } from './released-runner.ts';
 
 /** The release's tests that compile and run its code blocks and its examples. */
 const programTests = [
@@ -37,27 +30,7 @@ const programTests = [
   'test/tools/metrics/opentelemetry.test.ts',
 ];
 
-/** The edits that the changelog's upgrade steps require in those tests. */
-const upgradeSteps: readonly { file: string; before: string; after: string }[] = [
-  {
-    file: 'docs/operating.md',
-    before: 'peer.page())',
-    after: 'peer.page({ trustLoopback: true }))',
-  },
-  {
-    file: 'examples/permits.ts',
-    before: 'await Promise.all(peers.map((peer) => peer.close()));\nrmSync',
-    after: `await Promise.all([second.release(), third.release()]);
-      await Promise.all(peers.map((peer) => peer.close()));
-      rmSync`,
-  },
-];
-
 const reviewed = ['test/peer/elections', 'test/peer/jobs', 'test/peer/locks'];
-
-const flags = readFlags('[--file TEXT]\n--file selects tests by their paths.', {
-  file: { type: 'string', default: '' },
-});
 
 function git(...args: string[]): string {
   return execFileSync('git', args, { cwd: projectRoot(), encoding: 'utf8' });
@@ -78,41 +51,12 @@ function replaceSource(folder: string, commit: string): void {
     'src',
   );
   for (const [, from = '', to = ''] of moves.matchAll(/\t(\S+\.ts)\t(\S+)/g)) {
-    if (!existsSync(join(folder, from))) reexport(folder, from, to);
+    if (existsSync(join(folder, from))) continue;
+    write(folder, from, `export * from './${posix.relative(posix.dirname(from), to)}';`);
   }
 }
 
-function reexport(folder: string, from: string, to: string): void {
-  write(folder, from, `export * from './${posix.relative(posix.dirname(from), to)}';`);
-}
-
-/** The tests of 0.8.0 start their programs and examples from `dist`. */
-function fillDist(folder: string): void {
-  compile(folder, [...sourcesIn(folder, 'test'), ...sourcesIn(folder, 'examples')]);
-  for (const path of sourcesIn(folder, 'src')) {
-    reexport(folder, `dist/${path.replace(/\.ts$/, '.js')}`, path);
-  }
-}
-
-/** @returns a directory with the last release's docs, examples and tests, and the current code */
-async function prepare(): Promise<string> {
-  const folder = await unpack(lastRelease);
-  replaceSource(folder, lastRelease.commit);
-  await useCurrentBuild(folder);
-  for (const { after, before, file } of upgradeSteps) {
-    const text = read(folder, file);
-    assert(text.includes(before), `${file} no longer needs its upgrade step`);
-    write(folder, file, text.replace(before, after));
-  }
-  // The release's rule checks import simulator files that have left `src`.
-  reexport(folder, 'test/support/rule-checks/with-rules.ts', 'src/sim/index.ts');
-  fillDist(folder);
-  return folder;
-}
-
-async function requirePassing(folder: string, tests: readonly string[]): Promise<void> {
-  const files = tests.filter((path) => path.includes(String(flags.file)));
-  assert(files.length > 0, `No test of this case has "${flags.file}" in its path`);
+async function requirePassing(folder: string, files: readonly string[]): Promise<void> {
   const results = await confirm(folder, await runTests(folder, files));
   const failed = results.filter(({ errors }) => errors.length > 0);
   for (const { file, name, errors } of failed) {
@@ -144,23 +88,26 @@ function requireExampleTypes(folder: string): void {
   assert.deepEqual(errors, []);
 }
 
-await runCases(
-  {
-    'its programs compile and run': async () => {
-      const folder = await prepare();
-      requireExampleTypes(folder);
-      await requirePassing(folder, programTests);
-    },
-    'its tests for locks, jobs and elections pass': async () => {
-      const folder = await prepare();
-      // Some tests build a release from the history.
-      write(folder, '.git', `gitdir: ${git('rev-parse', '--absolute-git-dir')}`);
-      const sources = reviewed.flatMap((directory) => sourcesIn(folder, directory));
-      await requirePassing(
-        folder,
-        sources.filter((path) => path.endsWith('.test.ts')),
-      );
-    },
-  },
-  flags,
-);
+/** Has the last release's docs, examples and tests, and the current code. */
+let folder: string;
+
+beforeAll(async () => {
+  folder = await unpack(lastRelease);
+  replaceSource(folder, lastRelease.commit);
+  await useCurrentBuild(folder);
+});
+
+afterAll(removeFolders);
+
+test("the last release's programs compile and run", async () => {
+  requireExampleTypes(folder);
+  await requirePassing(folder, programTests);
+});
+
+test.runIf(process.env.RELEASE_REVIEW)('its tests for locks, jobs and elections pass', async () => {
+  // Some tests build a release from the history.
+  write(folder, '.git', `gitdir: ${git('rev-parse', '--absolute-git-dir')}`);
+  const sources = reviewed.flatMap((directory) => sourcesIn(folder, directory));
+  const tests = sources.filter((path) => path.endsWith('.test.ts'));
+  await requirePassing(folder, tests);
+});

@@ -108,9 +108,9 @@ describe('single host, alone:', () => {
   test('lists of locks in use are read by either version', () => requireSharedLists(last));
 });
 
-describe.concurrent('discovery:', () => {
-  test('peers of either version count as listed', () => requireListing(last));
-  test('doctor of either version finds a closed port', () => requireClosedPort(last));
+describe('discovery:', () => {
+  test.concurrent('peers of either version count as listed', () => requireListing(last));
+  test.concurrent('doctor of either version finds a closed port', () => requireClosedPort(last));
 });
 
 describe.concurrent('refusal:', () => {

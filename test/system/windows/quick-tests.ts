@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
-import { openWindowsNode } from './windows-node.ts';
+import { runWindowsNode } from './windows-node.ts';
 
 export async function runQuickTests(): Promise<void> {
   // A copy, because vitest needs the Windows builds of its native dependencies.
@@ -15,10 +15,10 @@ export async function runQuickTests(): Promise<void> {
     cpSync(projectRoot(), cwd, { filter, recursive: true });
     execSync('npm ci --os=win32 --cpu=x64 --ignore-scripts', { cwd });
     if (process.platform !== 'win32') addRandomLibrary(cwd);
-    const node = openWindowsNode({ cwd, timeout: 1_200_000 });
     const vitest = 'node_modules/vitest/vitest.mjs';
     const projects = ['--project=quick*', '--project=long-portable*'];
-    process.stdout.write(node(vitest, 'run', ...projects, '--reporter=dot'));
+    const args = [vitest, 'run', ...projects, '--reporter=dot'];
+    console.log(await runWindowsNode(args, { cwd, timeout: 1_200_000 }));
   } finally {
     rmSync(cwd, { recursive: true, maxRetries: 5 });
   }

@@ -1,23 +1,29 @@
 /** Runs Node for Windows: directly on Windows, and under Wine elsewhere. */
 
-import { spawnSync } from 'node:child_process';
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { projectRoot } from '../../support/project-root.ts';
+import { isWindows } from '../../support/systems.ts';
 
 interface RunOptions {
   readonly cwd?: string;
   readonly timeout?: number;
 }
 
-/** The function returns the output of Node, or throws it if Node fails. */
-export function openWindowsNode(options: RunOptions = {}): (...args: string[]) => string {
-  if (process.platform === 'win32') return (...args) => run(process.execPath, args, options);
-  const node = resolve(process.env.NODE_EXE ?? 'node.exe');
-  if (!existsSync(node)) {
-    console.error(`${node} is missing. Install Wine and Node as .ci/run does, and set NODE_EXE.`);
-    process.exit(2);
-  }
+const node = resolve(process.env.NODE_EXE ?? 'node.exe');
+
+/** Returns the output of Node, or throws it if Node fails. Call `prepareWine` first. */
+export function runWindowsNode(args: readonly string[], options: RunOptions = {}): Promise<string> {
+  return isWindows ? run(process.execPath, args, options) : run('wine', [node, ...args], options);
+}
+
+export async function prepareWine(): Promise<void> {
+  if (isWindows) return;
+  assert(existsSync(node), `${node} is missing. Install it as .ci/run does, and set NODE_EXE`);
   Object.assign(process.env, {
     LC_ALL: 'C.UTF-8',
     WINEDEBUG: '-all',
@@ -26,16 +32,15 @@ export function openWindowsNode(options: RunOptions = {}): (...args: string[]) =
     WINEPREFIX: join(dirname(node), 'wine'),
   });
   // Node refuses Windows 7, which is the default of Wine 8.
-  run('wine', ['winecfg', '-v', 'win10']);
-  hideVirtualAlloc2(node);
-  return (...args) => run('wine', [node, ...args], options);
+  await run('wine', ['winecfg', '-v', 'win10']);
+  hideVirtualAlloc2();
 }
 
 /**
  * Renames the function that V8 looks up, so that it reserves memory as on an older Windows. With
  * the `VirtualAlloc2` of Wine 8, it crashes at startup.
  */
-function hideVirtualAlloc2(node: string): void {
+function hideVirtualAlloc2(): void {
   const program = readFileSync(node);
   const offset = program.indexOf('VirtualAlloc2\0');
   if (offset === -1) return;
@@ -43,19 +48,20 @@ function hideVirtualAlloc2(node: string): void {
   writeFileSync(node, program);
 }
 
-function run(program: string, args: readonly string[], options: RunOptions = {}): string {
+async function run(
+  program: string,
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<string> {
   const { cwd = projectRoot(), timeout = 180_000 } = options;
   // Under Wine, Node can write to a file of Linux, but not to its pipes.
-  const path = join(cwd, `dist/windows-${process.pid}.log`);
+  const path = join(cwd, `dist/windows-${randomUUID()}.log`);
   const file = openSync(path, 'a');
-  const { error, status } = spawnSync(program, args, {
-    cwd,
-    stdio: ['ignore', file, file],
-    timeout,
-  });
+  const child = spawn(program, args, { cwd, stdio: ['ignore', file, file], timeout });
+  const [code, signal] = await once(child, 'exit').catch((error) => [error]);
   closeSync(file);
   const output = readFileSync(path, 'utf8');
   rmSync(path);
-  if (status === 0) return output;
-  throw new Error(`${program} ended with ${error ?? status}\n${output}`);
+  if (code === 0) return output;
+  throw new Error(`${program} ended with ${signal ?? code}\n${output}`);
 }
