@@ -50,6 +50,19 @@ describe('flags', () => {
   });
 });
 
+describe('flags of the growth suite', () => {
+  test('select rows by name', () => {
+    const flags = parseFlags(['--suite', 'growth', '--measures', 'cli-status,acquire']);
+    expect(flags).toMatchObject({ measures: ['acquire', 'cli-status'], rounds: 3 });
+  });
+
+  test('make a quick run one round, unless --rounds asks for more', () => {
+    const quick = ['--suite', 'growth', '--quick'];
+    expect(parseFlags(quick)).toMatchObject({ rounds: 1 });
+    expect(parseFlags([...quick, '--rounds', '2'])).toMatchObject({ rounds: 2 });
+  });
+});
+
 describe('flags of the batches suite', () => {
   test('default to one round of everything, unless --rounds asks for more', () => {
     const measures = ['idle', 'busy', 'link25', 'link120'];

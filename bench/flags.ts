@@ -4,6 +4,7 @@
 
 import { parseArgs } from 'node:util';
 import { type BatchMeasure, batchMeasures } from './batches/names.ts';
+import { rows } from './growth/rows.ts';
 import { type MeasureName, measureNames } from './measure-names.ts';
 import {
   type ServiceSystem,
@@ -41,6 +42,15 @@ export interface ServiceFlags extends CommonFlags {
   readonly systems: readonly ServiceSystem[];
 }
 
+/** How the CPU time of each call grows with its size, next to the last release. */
+export interface GrowthFlags extends CommonFlags {
+  readonly suite: 'growth';
+  /** Uses a tenth of each size, without a warm-up. */
+  readonly quick: boolean;
+  /** The names of rows. */
+  readonly measures: readonly string[];
+}
+
 /** How long a batch of jobs takes, next to the last release. */
 export interface BatchFlags extends CommonFlags {
   readonly suite: 'batches';
@@ -61,21 +71,26 @@ export interface LongHoldFlags extends CommonFlags {
   readonly quick: boolean;
 }
 
-export type Flags = SpeedFlags | ServiceFlags | BatchFlags | SingleHostFlags | LongHoldFlags;
+export type Flags =
+  SpeedFlags | ServiceFlags | GrowthFlags | BatchFlags | SingleHostFlags | LongHoldFlags;
 
-const suitesText = 'speed, service, batches, single-host or long-holds';
+const growthRows = Object.keys(rows);
+
+const suitesText = 'speed, service, growth, batches, single-host or long-holds';
 
 export const usage: string = `Usage: npm run bench -- [options]
   --suite NAME     speed, what a lock costs in hot loops (the default, which includes service),
                    service, what it costs at 50 a second in fresh processes,
+                   growth, what each call and command costs at two sizes,
                    batches, how long a batch of jobs takes,
                    single-host, what a free lock costs next to the last release, or
                    long-holds, what holding locks for seconds costs next to PostgreSQL
   --json           finish with a line of JSON
   --rounds N       measurements per figure; the median is reported
-                   (3; batches: 1; single-host: 5)
+                   (3; batches and a quick growth: 1; single-host: 5)
   --measures A,B   only these; for speed: ${measureNames.join(', ')};
                    for service: ${serviceSettings.join(', ')};
+                   for growth: ${growthRows.join(', ')};
                    for batches: ${batchMeasures.join(', ')}
   --quick          a short run, with unreliable figures
   --systems A,B    only these; for speed: ${systemNames.join(', ')};
@@ -97,7 +112,8 @@ export function parseFlags(args: readonly string[]): Flags {
     },
   });
   const { json, quick, suite } = values;
-  const rounds = values.rounds ?? { batches: '1', 'single-host': '5' }[suite] ?? '3';
+  const defaultRounds = { batches: '1', growth: quick ? '1' : '3', 'single-host': '5' }[suite];
+  const rounds = values.rounds ?? defaultRounds ?? '3';
   const common = { json, rounds: countOf('rounds', rounds) };
   if (suite === 'service') {
     const whole = wholeService({ ...common, quick });
@@ -109,6 +125,11 @@ export function parseFlags(args: readonly string[]): Flags {
     };
   }
   refuse(suite, { '--pairs': values.pairs });
+  if (suite === 'growth') {
+    refuse(suite, { '--systems': values.systems });
+    const measures = namesIn('measures', values.measures, growthRows) ?? growthRows;
+    return { suite, ...common, quick, measures };
+  }
   if (suite === 'batches') {
     refuse(suite, { '--systems': values.systems });
     const measures = namesIn('measures', values.measures, batchMeasures) ?? batchMeasures;

@@ -9,6 +9,7 @@
  *
  * - `service`, `batches`, `single-host` and `long-holds`: `medians` and `figures`. Each figure is a
  *   number, or `null` if a measurement is missing.
+ * - `growth`: `medians`, by row and figure, as in `acquire.largeOverRelease`.
  * - `speed`: `systems` (medians by system, measurement and figure), `life`, `alone`, `ratios` and
  *   `service`, which is `null` with `--systems` or `--measures`.
  */
@@ -17,6 +18,7 @@ import { cpus, release } from 'node:os';
 import { runBatches } from './batches/suite.ts';
 import { Children } from './children.ts';
 import { type Flags, parseFlags, usage } from './flags.ts';
+import { runGrowth } from './growth/suite.ts';
 import { runLongHolds } from './long-holds/suite.ts';
 import { runService } from './service/suite.ts';
 import { runSingleHost } from './single-host/suite.ts';
@@ -51,6 +53,8 @@ function runSuite(stage: Stage): Promise<object> {
       return runSpeed(flags, stage);
     case 'service':
       return runService(flags, stage);
+    case 'growth':
+      return runGrowth(flags, stage);
     case 'batches':
       return runBatches(flags, stage);
     case 'single-host':

@@ -14,11 +14,20 @@ export function cpuSeconds(pids: readonly number[]): number {
   return ticks / ticksPerSecond;
 }
 
+/** Seconds of processor time that the ended children of this process have used. */
+export function endedChildrenSeconds(): number {
+  return sum(timesIn(read('/proc/self/stat')).slice(2)) / ticksPerSecond;
+}
+
 /** Of the text of /proc/PID/stat: its own time, user and system, and that of ended children. */
 export function ticksIn(stat: string): number {
+  return sum(timesIn(stat));
+}
+
+function timesIn(stat: string): readonly number[] {
   // The name of the program is in brackets, and may contain anything.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return sum(fields.slice(11, 15).map(Number));
+  return fields.slice(11, 15).map(Number);
 }
 
 /** Bytes of memory that these processes need, shared ones in parts. */
