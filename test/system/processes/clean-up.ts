@@ -2,18 +2,29 @@
 
 import { constants } from 'node:os';
 
-// A signal would end this process without the event 'exit'.
-for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
-  process.on(signal, () => process.exit(128 + constants.signals[signal]));
-}
+const pending = new Set<() => void>();
 
-/** Calls `cleanUp` when `work` has ended, or when the process exits before. */
+// Vitest replaces `process.exit`, and kills its worker soon after a signal, so clean up first.
+for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
+  process.on(signal, () => {
+    cleanUpAll();
+    process.exit(128 + constants.signals[signal]);
+  });
+}
+process.prependListener('exit', cleanUpAll);
+
+/** Calls `cleanUp` when `work` has finished, or when the process exits before that. */
 export async function withCleanUp<T>(cleanUp: () => void, work: () => Promise<T>): Promise<T> {
-  process.prependListener('exit', cleanUp);
+  pending.add(cleanUp);
   try {
     return await work();
   } finally {
-    process.off('exit', cleanUp);
-    cleanUp();
+    if (pending.delete(cleanUp)) cleanUp();
   }
+}
+
+function cleanUpAll(): void {
+  const newestFirst = [...pending].reverse();
+  pending.clear();
+  for (const cleanUp of newestFirst) cleanUp();
 }
