@@ -134,7 +134,10 @@ async function injectFaults(mesh: Mesh, count: number, random: Stream): Promise<
     await faults[kind]?.(strike);
     const endedAt = performance.now();
     await mesh.dispatch(strike.target, 'ready');
-    await mesh.dispatch(strike.target, 'queue', `probe ${endedAt}`, 1);
+    // An overlapping fault may cost this lock, too. `judgeLosses` checks such a loss.
+    await mesh.until(`${strike.target} is granted a lock again`, async () => {
+      return (await mesh.dispatch(strike.target, 'attempt', `probe ${endedAt}`)) === 'granted';
+    });
     return performance.now() - endedAt;
   };
 
