@@ -67,6 +67,12 @@ async function requirePassing(folder: string, files: readonly string[]): Promise
 }
 
 /** The project does not install the packages that examples/libraries imports, so they are `any`. */
+const missingPackageErrors = [
+  /examples\/libraries\/.* Cannot find module '@/,
+  // A comparison with `any` does not narrow the type of `entry`.
+  /examples\/libraries\/nest-locks\.ts.*('Entry \| undefined'|'entry' is possibly)/,
+];
+
 function requireExampleTypes(folder: string): void {
   const config = {
     extends: './tsconfig.json',
@@ -84,7 +90,7 @@ function requireExampleTypes(folder: string): void {
   const errors = ts
     .getPreEmitDiagnostics(ts.createProgram(fileNames, options, host))
     .map((diagnostic) => ts.formatDiagnostic(diagnostic, host))
-    .filter((error) => !/examples\/libraries\/.* Cannot find module '@/.test(error));
+    .filter((error) => !missingPackageErrors.some((pattern) => pattern.test(error)));
   assert.deepEqual(errors, []);
 }
 
