@@ -8,16 +8,16 @@ export interface Summary {
   readonly gapMsMax: number;
   readonly meanOneVoterMs: number;
   /** The number of runs with each type of warning. */
-  readonly warnings: ReadonlyMap<string, number>;
+  readonly warnings: Readonly<Record<string, number>>;
 }
 
 /** Instances request a lock every 2 s, so a smaller difference between two gaps means nothing. */
 const resolutionMs = 2_000;
 
 export function summarize(outcomes: readonly Outcome[]): Summary {
-  const warnings = new Map<string, number>();
+  const warnings: Record<string, number> = {};
   for (const type of outcomes.flatMap((it) => [...it.warnings]).sort()) {
-    warnings.set(type, (warnings.get(type) ?? 0) + 1);
+    warnings[type] = (warnings[type] ?? 0) + 1;
   }
   return {
     runs: outcomes.length,
@@ -33,8 +33,8 @@ export function regressionsOf(current: Summary, released: Summary): string[] {
   const worse: string[] = [];
   if (current.runsWithLosses > released.runsWithLosses) worse.push('lost locks');
   if (current.gapMsMax > released.gapMsMax + resolutionMs) worse.push('time without a grant');
-  for (const [type, count] of current.warnings) {
-    if (count > (released.warnings.get(type) ?? 0)) worse.push(`${type} warnings`);
+  for (const [type, count] of Object.entries(current.warnings)) {
+    if (count > (released.warnings[type] ?? 0)) worse.push(`${type} warnings`);
   }
   return worse;
 }
@@ -45,6 +45,6 @@ export function describeSummary(summary: Summary): string {
     `lost ${summary.runsWithLosses}/${summary.runs}`,
     `gap ${seconds(summary.gapMsMax)}`,
     `one voter ${seconds(summary.meanOneVoterMs)}`,
-    ...[...summary.warnings].map(([type, count]) => `${type} ${count}`),
+    ...Object.entries(summary.warnings).map(([type, count]) => `${type} ${count}`),
   ].join(', ');
 }
