@@ -1,4 +1,4 @@
-# Runs the README's test command, and on Linux also the long tests and the static checks.
+# Runs the README's test command, the long tests, and on Linux also the static checks.
 # The full checks are in .ci/run, which needs root on Debian.
 name: Test
 
@@ -21,7 +21,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # some long tests build the last release
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
@@ -31,8 +30,6 @@ jobs:
       - if: runner.os != 'Linux'
         run: npm test
       - if: runner.os != 'Linux'
-        run: npx vitest run --project "long-portable*"
+        run: npx vitest run --project "long*"
       - if: runner.os == 'Linux'
-        run: npm run check # includes npm test
-      - if: runner.os == 'Linux'
-        run: npm run test:long
+        run: npm run check # includes the tests of npm test

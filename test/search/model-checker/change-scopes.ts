@@ -80,7 +80,7 @@ function passing(name: string, fromMs: number, toMs: number, changes: Partial<Sc
 
 const slow = { budgets: { beats: 3 }, slowMax: 1 };
 
-/** `.ci/run model` searches each of these completely. */
+/** `npm run search -- model` searches each of these completely. */
 export const changeScopes: readonly Scope[] = [
   scope('change-1-1', { ...oneToOne, budgets: crash }),
   scope('change-1-1-break', { ...oneToOne, budgets: { breaks: 1 } }),

@@ -83,7 +83,7 @@ function moved(name: string, voters: string, changes: Partial<Scope>): Scope {
 
 const oneOfThree = { voters: 1, members: 2 };
 
-/** `.ci/run model` searches each of these completely. */
+/** `npm run search -- model` searches each of these completely. */
 export const recordScopes: readonly Scope[] = [
   records('records-plain', { claims: recordClaims('ab'), prelude: asked(1) }),
   records('records-first-use', {
