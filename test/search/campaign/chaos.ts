@@ -2,6 +2,7 @@
 
 import type { SimNode } from '../../../src/sim/index.ts';
 import { type DeployedRun, isReady } from './deployed-run.ts';
+import type { Goals } from './story-goals.ts';
 
 type Action = (run: DeployedRun, node: SimNode, ms: number) => unknown;
 
@@ -45,6 +46,13 @@ export const ofMachines: readonly Action[] = [
     const lease = sim.random.pick([5_000, 10_000, 15_000]);
     if (deployment.instances.length < 6) void deployment.roll({ peer: { lease } });
   },
+];
+
+/** Chaos must cost a mesh its quorum, and must also hit the recovery. */
+export const chaosGoals: Goals = [
+  ['voter crashes', 'peer bootstraps'],
+  ['closing voter loses its vote'],
+  ['cut-off peer ignores a query'],
 ];
 
 /** Applies 30 actions, mostly to voters. `pauses` are typical times between two, in seconds. */

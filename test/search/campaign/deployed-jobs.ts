@@ -1,12 +1,11 @@
 /** Job stories with `discover`. Each instance runs schedulers.ts in addition to its service. */
 
 import { drainOf } from './chaos.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, isReady, type Plot } from './deployed-run.ts';
 import { reach, type Terms } from './job-terms.ts';
 import { named, Schedulers, unnamed } from './schedulers.ts';
 
-export const jobsInDeploys: DeployedStory = {
-  goal: 'a fire was known after all its callers had ended',
+export const jobsInDeploys: Plot = {
   holdsNothing: true,
   severity: 'orderly',
   async play(run) {
@@ -30,7 +29,7 @@ export const jobsInDeploys: DeployedStory = {
 };
 
 /** The voter dies after a fire for which the other instance has not called yet. */
-export const jobsWithoutVoter: DeployedStory = refounding(async (run, jobs) => {
+export const jobsWithoutVoter: Plot = refounding(async (run, jobs) => {
   const voter = run.pick('voter');
   await jobs.fire(voter, 1);
   await run.pass(0.5);
@@ -39,7 +38,7 @@ export const jobsWithoutVoter: DeployedStory = refounding(async (run, jobs) => {
 });
 
 /** The pause is so long that the voter resigns (rule 13.9). Either instance may found the mesh. */
-export const jobsAfterPause: DeployedStory = refounding(async (run, jobs) => {
+export const jobsAfterPause: Plot = refounding(async (run, jobs) => {
   const voter = run.pick('voter');
   await jobs.fire(voter, 1);
   if (run.sim.random.chance(0.5)) run.crash(run.pick('member'), run.ms(1, 50));
@@ -52,7 +51,7 @@ function schedulers(run: DeployedRun, faultLevel: Terms['faultLevel']): Schedule
 }
 
 /** Two instances lose their mesh. One of them survives, so no fire may run twice. */
-function refounding(action: (run: DeployedRun, jobs: Schedulers) => Promise<void>): DeployedStory {
+function refounding(action: (run: DeployedRun, jobs: Schedulers) => Promise<void>): Plot {
   const play = async (run: DeployedRun): Promise<void> => {
     const { deployment, sim } = run;
     const foundedAt = (): unknown => run.pick('voter').peer.status().discovery?.foundedAt;
@@ -68,5 +67,5 @@ function refounding(action: (run: DeployedRun, jobs: Schedulers) => Promise<void
     await jobs.stop();
     jobs.judge();
   };
-  return { goal: 'a fire was known in another mesh', holdsNothing: true, play, warm: 2 };
+  return { holdsNothing: true, play, warm: 2 };
 }

@@ -18,11 +18,12 @@ import type { PlatformFaults } from '../../../src/sim/world/discovery.ts';
 import { Stream } from '../../../src/sim/world/random.ts';
 import { allowTwoMeshes, checkAtRest } from '../../support/rule-checks/run-checks.ts';
 import { Budget, lookMs, promptMs } from './budget.ts';
-import type { JobGoal } from './job-terms.ts';
 import { JudgedRun } from './judged-run.ts';
 import { requireProgressUnderFault } from './lasting-fault.ts';
 import { PlatformEffects } from './platform-effects.ts';
 import { Service } from './service.ts';
+import type { Goals } from './story-goals.ts';
+import { Witness } from './witness.ts';
 
 /**
  * What the faults of a story may cost. Each level also keeps the promises of those below it.
@@ -34,9 +35,8 @@ import { Service } from './service.ts';
  */
 export type Severity = 'orderly' | 'mild' | 'minor' | 'any';
 
-/** Times are in seconds. */
-export interface DeployedStory
-  extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes'> {
+/** A story without its goals. Times are in seconds. */
+export interface Plot extends Pick<SimOptions, 'discovery' | 'faults' | 'network' | 'nodes'> {
   readonly peer?: SimPeerOptions;
   /** The seed picks the `lease` option from these. */
   readonly leases?: readonly number[];
@@ -56,9 +56,12 @@ export interface DeployedStory
   readonly isBlockedBy?: WarningType;
   /** Its number of runs in each round of a search. By default, that of its file in stories.ts. */
   readonly share?: number;
-  /** What some seeds of the story must reach. A test checks that. */
-  readonly goal?: JobGoal;
   play(run: DeployedRun): unknown;
+}
+
+export interface DeployedStory extends Plot {
+  /** The story's situation. Some run must reach each goal, after `warm` and before its ending. */
+  readonly goals: Goals;
 }
 
 export interface Measures {
@@ -66,6 +69,8 @@ export interface Measures {
   gapMs: number;
   instancesMax: number;
   outcome?: string | undefined;
+  /** For each goal of the story, the number of its events that happened. */
+  progress: readonly number[];
 }
 
 export function deployedSetup(
@@ -99,13 +104,14 @@ export class DeployedRun extends JudgedRun {
   readonly delayMs: number;
   readonly service: Service = new Service(this);
   readonly platformEffects: PlatformEffects;
+  readonly witness: Witness;
   severity: Severity;
   hasOneMesh = true;
   /** Whether discovery omits cut-off voters, so that a new mesh cannot know of their runs. */
   hidesVoters = false;
   /** If the story sets this, the campaign prints how many runs had each outcome. */
   outcome: string | undefined;
-  readonly #measures: Measures = { gapMs: 0, instancesMax: 0 };
+  readonly #measures = { gapMs: 0, instancesMax: 0 };
   /** Begins when the first free lock since the last grant is asked for. */
   #budget: Budget | null = null;
   #grantedAtMs = 0;
@@ -123,6 +129,7 @@ export class DeployedRun extends JudgedRun {
     this.platformEffects = new PlatformEffects(sim, isKubernetes ? 6_000 : 3_000);
     this.platformEffects.discovery.faults = story.platformFaults ?? {};
     this.severity = story.severity ?? 'any';
+    this.witness = new Witness(sim, story.goals);
   }
 
   get isOrderly(): boolean {
@@ -174,11 +181,13 @@ export class DeployedRun extends JudgedRun {
     const afterMs = this.sim.now + promptMs;
     const grants = (): boolean => hasMesh() && this.#grantedAtMs > afterMs;
     await (story.isBrief ? this.until(grants, 90) : this.pass(90));
+    // The ending has faults of its own, which must not count as the story's situation.
+    const progress = [...this.witness.progress];
     const blocked = story.isBlockedBy;
     this.check('liveness', hasMesh() === (blocked === undefined), this.#describe());
     if (blocked === undefined) await this.#end();
     else this.check('warnings', service.warnings.has(blocked), `No peer warns of ${blocked}`);
-    return { ...this.#measures, outcome: this.outcome };
+    return { ...this.#measures, outcome: this.outcome, progress };
   }
 
   /** Starts instances, and returns at the moment at which the last is ready. */
@@ -190,6 +199,7 @@ export class DeployedRun extends JudgedRun {
     await this.at(() => this.#foundedAt !== undefined, 600);
     for (const node of deployment.instances) await this.at(() => isReady(node), 25);
     this.#measures.gapMs = 0;
+    this.witness.reset();
   }
 
   /** Lets `least` to `most` seconds pass. */

@@ -1,10 +1,10 @@
-/** Each story reaches its intended situation within its first few runs. */
+/** Each story with fixed voters that has a `goal` reaches it within its first few runs. */
 
 import { expect, test } from 'vitest';
 import { playRun } from './scenario.ts';
-import { ofDiscovery, ofFixedVoters, runsOf } from './stories.ts';
+import { ofFixedVoters, runsOf } from './stories.ts';
 
-const stories = [...ofFixedVoters, ...ofDiscovery].filter(([, { goal }]) => goal !== undefined);
+const stories = [...ofFixedVoters].filter(([, { goal }]) => goal !== undefined);
 
 test.each(stories)('a story reaches its goal: %s', async (title, { goal = '', share }) => {
   const reached: string[] = [];

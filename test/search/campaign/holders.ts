@@ -39,6 +39,7 @@ export class Holders {
       for (const node of othersThan(run, holder).slice(0, 2)) holders.want(node, holder);
     }
     await run.pass(0, run.sim.random.pick([0.01, 3]));
+    run.witness.reset();
     return holders;
   }
 

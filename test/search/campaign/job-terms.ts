@@ -3,6 +3,7 @@
 import { LockmeshError } from '../../../src/peer/index.ts';
 import type { Sim, SimProcess } from '../../../src/sim/index.ts';
 import { effectsOf } from '../../support/rule-checks/run-checks.ts';
+import { currentWitness } from './witness.ts';
 
 export type JobGoal =
   | 'a fire was known after its winner had failed'
@@ -27,6 +28,10 @@ export type JobGoal =
   | 'a paused writer resumed after a later save'
   | 'a run was restored beside a truncated file'
   | 'a start window was full'
+  | 'a disk call ended late'
+  | 'a manual rerun failed'
+  | 'a voter overtook a slow member'
+  | 'a burst of runs was spread over several turns'
   | 'a retry followed a full crash'
   | 'a crash loop reached its limit'
   | 'a stop took an attempt back'
@@ -75,7 +80,9 @@ export function isAlive(sim: Sim, { id, peer }: Pick<SimProcess, 'id' | 'peer'>)
 }
 
 export function reach(sim: Sim, goal: JobGoal, isReached: boolean): void {
-  if (isReached) sim.sometimes(goal);
+  if (!isReached) return;
+  sim.sometimes(goal);
+  currentWitness()?.note(goal);
 }
 
 /** Returns a daily cron expression that is next due in about 15 s. */

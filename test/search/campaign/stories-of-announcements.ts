@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import type { SimNode } from '../../../src/sim/index.ts';
-import type { DeployedRun, DeployedStory } from './deployed-run.ts';
+import type { DeployedRun, DeployedStory, Plot } from './deployed-run.ts';
 import { Holders } from './holders.ts';
 import {
   confirm,
@@ -17,6 +17,7 @@ import {
 } from './stories-of-bootstrap.ts';
 import { close } from './stories-of-ordinary-days.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
+import { withGoals } from './story-goals.ts';
 
 /** Delays what a node sends to others. @returns what ends that */
 function delay({ sim }: DeployedRun, from: SimNode, others: readonly SimNode[]): () => void {
@@ -221,7 +222,7 @@ async function trustRenewedDeadline(run: DeployedRun): Promise<void> {
   await lock.release();
 }
 
-export const storiesOfAnnouncements: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'folder-late-report': { ...quiet, warm: 4, play: readReportLate },
   'folder-answer-without-link': { ...quiet, play: answerWithoutLink },
   'folder-rival-announcements': { ...quiet, play: announceTwice },
@@ -230,4 +231,25 @@ export const storiesOfAnnouncements: Readonly<Record<string, DeployedStory>> = {
   'folder-deadline-holds': { ...quiet, share: 1 / 2, play: trustDeadline },
   'folder-renewed-deadline-holds': { ...quiet, warm: 5, share: 1 / 4, play: trustRenewedDeadline },
   'folder-unequal-leases': { ...quiet, play: foundWithOtherLease },
-};
+} satisfies Record<string, Plot>;
+
+export const storiesOfAnnouncements: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'folder-late-report': [
+    ['cut-off voter loses its quorum', 'newcomer announces', 'cut-off member follows'],
+  ],
+  'folder-answer-without-link': [['cut-off holder follows', 'cut-off follower answers a query']],
+  'folder-rival-announcements': [['newcomer announces', 'newcomer announces', 'newcomer follows']],
+  'folder-late-announcement': [
+    ['newcomer announces', 'cut-off holder renews its locks', 'holder follows'],
+    ['bootstrapper crashes', 'holder follows'],
+  ],
+  'folder-quorum-returns': [['newcomer announces', 'voter regains its quorum']],
+  'folder-deadline-holds': [['holder follows', 'newcomer bootstraps', 'holder pauses']],
+  'folder-renewed-deadline-holds': [
+    ['cut-off holder follows', 'newcomer bootstraps', 'lease changes'],
+  ],
+  'folder-unequal-leases': [
+    ['holder follows', 'newcomer bootstraps', 'holder pauses'],
+    ['lease changes'],
+  ],
+});

@@ -5,7 +5,8 @@
  */
 
 import type { SimNode } from '../../../src/sim/index.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
+import { withGoals } from './story-goals.ts';
 
 /** The story decides when each instance is listed. No holder delays a bootstrapping peer. */
 const exact = {
@@ -394,7 +395,7 @@ async function killWhenReady(run: DeployedRun): Promise<void> {
   await run.until(() => added.every((node) => hasQuorum(node) && meshOf(node) === mesh), 1);
 }
 
-export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'former-voter-is-listed': { ...exact, warm: [1], play: formerVoterIsListed },
   'voter-ends-between-questions': { ...exact, warm: 3, play: voterEndsBetweenQuestions },
   'vote-to-unlisted-while-silent': { ...exact, warm: [1], play: voteMovesWhileSilent },
@@ -430,4 +431,67 @@ export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = {
   'close-busy-successor': { ...exact, warm: 2, play: closeWhileBusy },
   'member-drains-alone': { ...exact, warm: 4, play: oneDrains },
   'three-ready-then-kill': { ...exact, warm: 1, play: killWhenReady },
-};
+} satisfies Record<string, Plot>;
+
+export const storiesOfFounding: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'former-voter-is-listed': [
+    ['unlisted peer gains a vote', 'cut-off voter loses its quorum', 'survivor answers a query'],
+  ],
+  'voter-ends-between-questions': [
+    [
+      'survivor answers a query',
+      'voter regains its quorum',
+      'unlisted peer gains a vote',
+      'dead peer refuses a query',
+    ],
+  ],
+  'vote-to-unlisted-while-silent': [
+    ['newcomer waits (silent-address)', 'unlisted peer gains a vote'],
+  ],
+  'vote-to-unlisted-while-blind': [
+    ['newcomer gets no list', 'unlisted peer gains a vote'],
+    ['newcomer pauses', 'unlisted peer gains a vote'],
+  ],
+  'member-returns': [
+    ['newcomer answers a query', 'cut-off newcomer joins', 'cut-off peer gains a vote'],
+  ],
+  'voters-meet-again': [
+    ['survivor answers a query', 'voter regains its quorum', 'cut-off voter ignores a query'],
+  ],
+  'voters-meet-late': [
+    ['newcomer announces', 'voter resigns (bootstrap)', 'cut-off newcomer bootstraps'],
+  ],
+  'founders-part-unlisted': [
+    ['unlisted newcomer answers a query', 'cut-off newcomer ignores a query'],
+  ],
+  'founders-part-unseen': [['newcomer gets no list', 'cut-off newcomer runs during a bootstrap']],
+  'two-start-apart': [
+    ['cut-off newcomer ignores a query', 'cut-off newcomer waits (silent-address)'],
+  ],
+  'folder-quick-hand-over': [
+    ['cut-off member gains a vote', 'dead peer refuses a query', 'newcomer gets no list'],
+  ],
+  'folder-follower-passes-vote': [
+    [
+      'newcomer follows',
+      'peer gains a vote',
+      'closing voter loses its vote',
+      'dead peer refuses a query',
+    ],
+  ],
+  'folder-follower-gets-vote': [
+    ['newcomer follows', 'cut-off peer joins', 'cut-off peer gains a vote'],
+  ],
+  'followers-vanish': [
+    ['newcomer crashes', 'dead newcomer ignores a query', 'newcomer bootstraps'],
+  ],
+  'followers-refuse': [
+    ['newcomer crashes', 'dead newcomer refuses a query', 'newcomer bootstraps'],
+  ],
+  'close-at-start': [['only voter closes', 'newcomer joins', 'closing voter loses its vote']],
+  'close-busy-successor': [['member pauses', 'member resumes', 'closing voter loses its vote']],
+  'member-drains-alone': [
+    ['closing holder gains a vote', 'closing holder gets a list', 'closing voter exits'],
+  ],
+  'three-ready-then-kill': [['member gains a vote', 'member gains a vote', 'voter crashes']],
+});

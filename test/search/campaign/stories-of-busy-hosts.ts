@@ -1,9 +1,10 @@
 /** Bootstraps in single-host mode while a process is busy with synchronous work. */
 
 import type { SimNode } from '../../../src/sim/index.ts';
-import type { DeployedRun, DeployedStory } from './deployed-run.ts';
+import type { DeployedRun, DeployedStory, Plot } from './deployed-run.ts';
 import { hasQuorum } from './stories-of-bootstrap.ts';
 import { kill, quiet } from './stories-of-takeover.ts';
+import { withGoals } from './story-goals.ts';
 
 /** A message takes 1 ms in these stories, so no answer arrives within the gap of its question. */
 const gapMs = 0.5;
@@ -48,7 +49,16 @@ async function bootstrapBesideLongSlices(run: DeployedRun): Promise<void> {
 
 const busyHost = { ...quiet, network: 1, share: 1 / 2 };
 
-export const storiesOfBusyHosts: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'folder-busy-bootstrapper': { ...busyHost, warm: 2, play: bootstrapBesideScripts },
   'folder-busy-follower': { ...busyHost, warm: 4, play: bootstrapBesideLongSlices },
-};
+} satisfies Record<string, Plot>;
+
+export const storiesOfBusyHosts: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'folder-busy-bootstrapper': [
+    ['survivor pauses', 'newcomer answers a query', 'bootstrapper pauses', 'survivor bootstraps'],
+  ],
+  'folder-busy-follower': [
+    ['voter crashes', 'survivor pauses', 'follower pauses', 'peer bootstraps'],
+  ],
+});

@@ -4,12 +4,14 @@
  */
 
 import { type SimNode, type SimPeerOptions, swarm } from '../../../src/sim/index.ts';
-import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
+import { chaos, chaosGoals, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { jobsAfterPause, jobsInDeploys, jobsWithoutVoter } from './deployed-jobs.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
+import { reach } from './job-terms.ts';
 import { withPermits } from './stories-of-permits.ts';
+import { type Goal, type Goals, rollout, withGoals } from './story-goals.ts';
 
-type Play = DeployedStory['play'];
+type Play = Plot['play'];
 
 const noCache = { discovery: { cache: 0 }, peer: { discoveryDelay: 0 } };
 const folder = { discovery: { source: 'folder' } } as const;
@@ -30,9 +32,9 @@ function scale(...counts: readonly number[]): Play {
   };
 }
 
-function crashVoters(count: number, network?: 'silent'): Play {
+function crashVoters(count: number): Play {
   return (run) => {
-    for (const node of voters(run, count)) run.crash(node, run.ms(1, 10), network);
+    for (const node of voters(run, count)) run.crash(node);
   };
 }
 
@@ -64,7 +66,7 @@ function hideTwoVoters(refuses: boolean, seconds: number): Play {
 }
 
 /** The platform replaces instances that still run behind a partition. */
-function evict(answers?: 'failAnswers' | 'freezeAnswers'): DeployedStory {
+function evict(answers?: 'failAnswers' | 'freezeAnswers'): Plot {
   const play: Play = async (run) => {
     const { deployment } = run;
     deployment.isolate('zone-1');
@@ -92,7 +94,7 @@ function rollBack(...releases: readonly (readonly [SimPeerOptions, SimPeerOption
 }
 
 /** The only voter ends while its clock is ahead. One other peer knows its tokens. */
-function clockAhead(isFounderCut: boolean): DeployedStory {
+function clockAhead(isFounderCut: boolean): Plot {
   const play: Play = async (run) => {
     const { deployment, service } = run;
     const [voter, founder] = [run.pick('voter'), run.pick('member')];
@@ -135,13 +137,14 @@ async function slowMember(run: DeployedRun): Promise<void> {
   ask(run.pick('voter'), 0);
   await run.until(() => granted.includes(0), 15);
   await run.pass(0, 20);
+  reach(sim, 'a voter overtook a slow member', granted[0] === 0);
   sim.heal();
   await run.until(() => granted.length === 6, 15);
   const isInOrder = granted.every((place, at) => place === at);
   run.check('calls', isInOrder, `The calls for y are granted in the order ${granted}`);
 }
 
-export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'cold-1': { play: scale(1) },
   'cold-3': { play: scale(3) },
   'cold-30': { ...rare, play: scale(30) },
@@ -200,7 +203,11 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
       for (let count = 0; count < 5; count += 1) await run.pass(30).then(() => crashVoters(1)(run));
     },
   },
-  'crash-with-sidecar': { warm: 2, play: crashVoters(1, 'silent') },
+  // The member queries the unresponsive address only if the restart takes longer than a lease.
+  'crash-with-sidecar': {
+    warm: 2,
+    play: (run) => run.crash(run.pick('voter'), run.ms(1, 30), 'silent'),
+  },
   'crashing-release': {
     severity: 'minor',
     warm: 1,
@@ -429,4 +436,93 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = {
   'jobs-roll-and-scale': jobsInDeploys,
   'jobs-voter-of-2-killed': jobsWithoutVoter,
   'jobs-founding-after-pause': jobsAfterPause,
-};
+} satisfies Record<string, Plot>;
+
+const quorumCrash: Goal = ['voter crashes', 'voter crashes', 'survivor bootstraps'];
+const splitBrain: Goal = ['unlisted voter runs during a bootstrap', 'peer warns (two-meshes)'];
+
+function coldStart(size: number): Goals {
+  return [['newcomer bootstraps', `mesh size is ${size}`]];
+}
+
+export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'cold-1': [['lone newcomer bootstraps']],
+  'cold-3': coldStart(3),
+  'cold-30': coldStart(30),
+  'cold-3-no-cache': coldStart(3),
+  'cold-folder': coldStart(4),
+  'cold-growing': [['newcomer waits (discovery-delay)', 'peer starts', 'mesh size is 10']],
+  'cold-one-broken': [['dead peer refuses a query', 'newcomer bootstraps']],
+  'scale-1-2-30-1': [['mesh size is 30', 'closing voter loses its vote', 'mesh size is 1']],
+  'scale-3-0-3': [['mesh size is 0', 'newcomer bootstraps', 'mesh size is 3']],
+  'roll-1': [rollout],
+  'roll-2': [rollout],
+  'roll-3-then-dns-down': [[...rollout, 'voter gets no list', 'voter gets a lock']],
+  'roll-30': [[...rollout, 'mesh size is 30']],
+  'roll-folder': [rollout],
+  'roll-1-killed': [['newcomer starts', 'only voter crashes', 'peer bootstraps']],
+  'crash-1-of-1': [['lone voter crashes', 'restarted newcomer bootstraps']],
+  'crash-voter-of-2': [['only voter crashes', 'survivor bootstraps']],
+  'crash-2-of-3': [quorumCrash],
+  'crash-folder': [quorumCrash],
+  'crash-one-by-one': [['voter crashes', 'restarted peer gains a vote', 'restarted voter crashes']],
+  'crash-with-sidecar': [['only voter crashes', 'dead voter ignores a query', 'peer bootstraps']],
+  'crashing-release': [['peer crashes', 'restarted peer joins', 'restarted member crashes']],
+  'host-dies-spread': [['voter crashes', 'mesh size is 2', 'dead voter loses its vote']],
+  'host-dies-1-of-1': [['lone voter crashes', 'dead voter ignores a query', 'peer bootstraps']],
+  'partition-1-of-3': [['cut-off voter loses its quorum', 'cut-off voter gets a lock']],
+  'partition-1-of-2': [['cut-off member loses its quorum', 'cut-off voter gets a lock']],
+  'pause-1-of-1': [['lone voter resigns (pause)', 'survivor bootstraps']],
+  'slow-member': [['a voter overtook a slow member']],
+  'dns-frozen': [['unlisted newcomer waits (not-listed)', 'voter gets a lock']],
+  'address-reused': [
+    ['only voter loses its vote', 'cut-off newcomer gets a list', 'cut-off voter ignores a query'],
+  ],
+  'listed-late': [['cut-off member loses its quorum', 'unlisted peer gains a vote']],
+  'holder-unlisted': [
+    ['only voter crashes', 'hidden holder loses its quorum', 'newcomer bootstraps'],
+  ],
+  'voter-unlisted': [['newcomer starts', 'unlisted voter gets a list', 'newcomer joins']],
+  'wakes-unlisted': [['paused voter runs during a bootstrap', 'unlisted voter resigns (pause)']],
+  'eight-records': [['unlisted newcomer gets a list', 'newcomer bootstraps', 'mesh size is 30']],
+  'cluster-ip': [['unlisted newcomer waits (not-listed)']],
+  'firewall-rejects': [['firewalled peer refuses a query', 'peer waits (refusing-addresses)']],
+  chaos: chaosGoals,
+  'chaos-folder': [
+    ['voter crashes', 'survivor bootstraps'],
+    ['closing voter loses its vote'],
+    ['voter pauses'],
+  ],
+  'chaos-cache-per-zone': chaosGoals,
+  'chaos-listed-late': [...chaosGoals, ['unlisted newcomer joins']],
+  'chaos-no-cache': chaosGoals,
+  'eight-records-cut': [['cut-off member loses its quorum', 'hidden voter gets a lock']],
+  'partition-refuses': [['firewalled voter runs during a bootstrap', 'peer warns (two-meshes)']],
+  'evicted-fresh-dns': [splitBrain],
+  'evicted-no-dns': [['unlisted voter gets no list', ...splitBrain]],
+  'evicted-frozen-dns': [splitBrain],
+  'roll-lease': [['lease changes', 'lease changes']],
+  'roll-options': [['option changes', 'option changes']],
+  'all-close-at-once': [['voter closes', 'mesh size is 0', 'restarted newcomer bootstraps']],
+  'scale-down-with-drain': [['closing holder loses its vote', 'mesh size is 1']],
+  'crash-folder-without-holders': [['only voter crashes', 'survivor bootstraps']],
+  'clock-ahead-of-founder': [
+    ['only voter sees its clock jump', 'only voter crashes', 'survivor bootstraps'],
+    ['cut-off member loses its quorum', 'newcomer joins'],
+  ],
+  'chaos-of-machines': [...chaosGoals, ['lease changes']],
+  'chaos-in-bursts': chaosGoals,
+  swarm: [['voter crashes'], ['cut-off voter loses its quorum']],
+  'chaos-in-order': [[...rollout, ...rollout, ...rollout]],
+  'voter-resigns': [['voter resigns (pause)', 'survivor joins']],
+  'founds-twice': [
+    ['only voter resigns (pause)', 'hidden member runs during a bootstrap', 'survivor joins'],
+  ],
+  'clock-ahead': [['only voter sees its clock jump', 'only voter crashes', 'survivor bootstraps']],
+  'voter-in-one-answer': [
+    ['unlisted peer gains a vote', 'newcomer starts', 'cut-off voter ignores a query'],
+  ],
+  'jobs-roll-and-scale': [[...rollout, 'a fire was known after all its callers had ended']],
+  'jobs-voter-of-2-killed': [['only voter crashes', 'a fire was known in another mesh']],
+  'jobs-founding-after-pause': [['only voter resigns (pause)', 'a fire was known in another mesh']],
+});

@@ -1,10 +1,11 @@
 /** Voters on a single host exit, and the bootstrap takes longer than a lease (rule 13.21). */
 
 import type { SimNode } from '../../../src/sim/index.ts';
-import type { DeployedRun, DeployedStory } from './deployed-run.ts';
+import type { DeployedRun, DeployedStory, Plot } from './deployed-run.ts';
 import { Holders } from './holders.ts';
 import { meshOf } from './stories-of-bootstrap.ts';
 import { kill, othersThan, quiet } from './stories-of-takeover.ts';
+import { withGoals } from './story-goals.ts';
 
 /** Starts holders, and a member without a lock. */
 async function start(run: DeployedRun): Promise<{ holders: Holders; bystander: SimNode }> {
@@ -73,7 +74,7 @@ async function exitDuringChange(run: DeployedRun): Promise<void> {
 
 const story = { ...quiet, share: 1 / 4 };
 
-export const storiesOfExitedVoters: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'folder-exits-beside-paused-bystander': { ...story, play: pauseBeforeAnnouncement },
   'folder-exits-and-stalled-opening': {
     ...story,
@@ -87,4 +88,26 @@ export const storiesOfExitedVoters: Readonly<Record<string, DeployedStory>> = {
   },
   'folder-exits-after-silence': { ...story, play: exitLate },
   'folder-exits-during-change': { ...story, play: exitDuringChange },
-};
+} satisfies Record<string, Plot>;
+
+export const storiesOfExitedVoters: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'folder-exits-beside-paused-bystander': [
+    ['holder renews its locks', 'member resumes after a lease', 'holder carries a lock'],
+  ],
+  'folder-exits-and-stalled-opening': [
+    ['bootstrapper renews its locks', 'peer resumes after a lease', 'peer bootstraps'],
+  ],
+  'folder-exits-in-stalled-opening': [
+    [
+      'bootstrapper crashes',
+      'follower renews its locks',
+      'peer resumes after a lease',
+      'peer bootstraps',
+    ],
+  ],
+  'folder-exits-after-silence': [
+    ['paused voter crashes', 'paused voter crashes', 'peer bootstraps'],
+    ['holder renews its locks'],
+  ],
+  'folder-exits-during-change': [['voter crashes', 'successor crashes', 'holder renews its locks']],
+});

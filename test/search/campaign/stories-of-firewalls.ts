@@ -7,12 +7,13 @@ import type { Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
 import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { lookMs } from './budget.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { closePorts, partition } from './firewall.ts';
 import { requireGrants } from './lasting-fault.ts';
 import { pods } from './stories-of-kubernetes.ts';
+import { type Goals, withGoals } from './story-goals.ts';
 
-export const storiesOfFirewalls: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   // Short waits leave more of each run to the restarts.
   'rejecting-dns': {
     discovery: { cache: 0, lag: 0 },
@@ -28,7 +29,25 @@ export const storiesOfFirewalls: Readonly<Record<string, DeployedStory>> = {
     isBrief: true,
     play: hidePausedVoters,
   },
-};
+} satisfies Record<string, Plot>;
+
+/** Closed ports at a cold start, and a partition with a restart on the side without a quorum. */
+const rejections: Goals = [
+  ['firewalled newcomer refuses a query', 'peer bootstraps'],
+  [
+    'firewalled voter times out a link',
+    'restarted peer starts',
+    'firewalled voter refuses a query',
+  ],
+];
+
+export const storiesOfFirewalls: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'rejecting-dns': rejections,
+  'rejecting-kubernetes': rejections,
+  'rejecting-paused-voters': [
+    ['voter pauses', 'member times out a link', 'firewalled voter refuses a query'],
+  ],
+});
 
 /** Each fault returns the name of its situation, by which the runs are counted. */
 async function play(run: DeployedRun): Promise<void> {

@@ -3,8 +3,8 @@
 import { type SimNode, swarm } from '../../../src/sim/index.ts';
 import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
 import type { SimPod } from '../../../src/sim/world/pods.ts';
-import { chaos, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { chaos, chaosGoals, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { partition } from './firewall.ts';
 import {
   confirm,
@@ -15,9 +15,10 @@ import {
   votes,
   waitOf,
 } from './stories-of-bootstrap.ts';
+import { type Goal, rollout, withGoals } from './story-goals.ts';
 
 /** The API learns of each `podIP`, status and deletion within so many seconds. */
-export function pods(lag: number, reuse = 0): Pick<DeployedStory, 'discovery' | 'isBrief'> {
+export function pods(lag: number, reuse = 0): Pick<Plot, 'discovery' | 'isBrief'> {
   return { discovery: { source: 'kubernetes', lag: lag * 1_000, reuse, zones: 5 }, isBrief: true };
 }
 
@@ -327,7 +328,7 @@ const platformFaults = {
   transitMsMax: 1_500,
 };
 
-export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'kubernetes-cold': { ...pods(2), play: coldStart },
   'kubernetes-recreate': { ...pods(2), play: recreate },
   'kubernetes-voter-of-2': { ...pods(2), warm: 2, play: crashVoterOfTwo },
@@ -391,4 +392,79 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = {
     faults: swarm({ for: 100_000 }),
     play: (run) => run.pass(200),
   },
-};
+} satisfies Record<string, Plot>;
+
+const lateRollout: Goal = ['unlisted newcomer joins', 'terminating voter loses its vote'];
+const stoppedSuccessor: Goal = ['only voter closes', 'stopped peer runs during a bootstrap'];
+const firewalledRestart: Goal = ['only voter crashes', 'restarted newcomer refuses a query'];
+
+export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'kubernetes-cold': [['newcomer bootstraps', 'newcomer joins']],
+  'kubernetes-recreate': [['terminating voter closes', 'mesh size is 0', 'newcomer bootstraps']],
+  'kubernetes-voter-of-2': [['only voter crashes', 'survivor bootstraps']],
+  'kubernetes-beside-crashing-release': [['booting peer crashes', 'lone newcomer bootstraps']],
+  'kubernetes-update': [['newcomer joins', 'terminating voter loses its vote']],
+  'kubernetes-update-listed-late': [lateRollout],
+  'kubernetes-update-listed-very-late': [lateRollout],
+  'kubernetes-outage': [
+    ['voter gets no list', 'terminating voter loses its vote', 'voter gets no list'],
+  ],
+  'kubernetes-without-role': [['newcomer gets no list', 'newcomer joins', 'member gets no list']],
+  'kubernetes-successor-unlisted': [['only voter closes', 'hidden peer runs during a bootstrap']],
+  'kubernetes-young-voter-ends': [
+    ['only voter closes', 'unlisted peer exits', 'hidden peer runs during a bootstrap'],
+  ],
+  'kubernetes-vote-moves-while-blind': [
+    ['newcomer gets no list', 'cut-off member gains a vote'],
+    ['newcomer pauses', 'cut-off member gains a vote'],
+  ],
+  'kubernetes-voters-meet-again': [
+    ['survivor answers a query', 'cut-off voter regains its quorum'],
+  ],
+  'kubernetes-holder-unlisted': [
+    ['only voter crashes', 'hidden peer loses a lock', 'newcomer bootstraps'],
+  ],
+  'kubernetes-terminating-without-close': [
+    ['terminating voter loses its vote', 'terminating member crashes'],
+  ],
+  'kubernetes-terminating-hidden': [
+    ['cut-off member loses its quorum', 'terminating voter ignores a query'],
+  ],
+  'kubernetes-status-boots-slowly': [
+    ['only voter crashes', 'dead voter refuses a query', 'lone survivor bootstraps'],
+  ],
+  'kubernetes-status-new-pod-boots': [
+    ['voter crashes', 'voter crashes', 'booting peer refuses a query', 'survivor bootstraps'],
+  ],
+  'kubernetes-status-stopped-and-silent': [
+    ['only voter crashes', 'stopped voter ignores a query', 'survivor bootstraps'],
+  ],
+  'kubernetes-status-start-is-late': [stoppedSuccessor],
+  'kubernetes-status-end-is-late': [stoppedSuccessor],
+  'kubernetes-firewall-both-restart': [firewalledRestart],
+  'kubernetes-firewall-late-restart': [firewalledRestart, ['stopped newcomer gets a list']],
+  'kubernetes-firewall-after-restarts': [
+    [
+      'restarted peer gains a vote',
+      'restarted peer gains a vote',
+      'restarted voter refuses a query',
+    ],
+  ],
+  'kubernetes-firewall-hides-quorum': [
+    ['firewalled voter refuses a query', 'firewalled voter gets a lock'],
+  ],
+  'kubernetes-firewall-majority-restarts': [
+    ['restarted peer starts', 'restarted peer starts', 'firewalled survivor refuses a query'],
+  ],
+  'kubernetes-firewall-rejects': [
+    ['firewalled peer refuses a query', 'peer waits (refusing-addresses)'],
+  ],
+  'kubernetes-chaos': chaosGoals,
+  'kubernetes-chaos-listed-late': [...chaosGoals, ['unlisted newcomer joins']],
+  'kubernetes-chaos-of-restarts': [...chaosGoals, ['stopped newcomer gets a list']],
+  'kubernetes-chaos-in-order': [[...rollout, ...rollout, ...rollout]],
+  'kubernetes-platform-faults': [...chaosGoals, ['peer warns (port-in-use)']],
+  'kubernetes-platform-faults-in-order': [['peer warns (port-in-use)', ...rollout, ...rollout]],
+  'kubernetes-unusual-leases': chaosGoals,
+  'kubernetes-swarm': [['voter crashes'], ['cut-off voter loses its quorum']],
+});

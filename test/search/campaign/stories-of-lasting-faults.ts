@@ -4,13 +4,14 @@ import assert from 'node:assert/strict';
 import type { SimNode } from '../../../src/sim/index.ts';
 import { runStateOfSim } from '../../../src/sim/scenario/sim.ts';
 import type { Network } from '../../../src/sim/world/network.ts';
-import type { DeployedRun, DeployedStory } from './deployed-run.ts';
+import type { DeployedRun, DeployedStory, Plot } from './deployed-run.ts';
 import { requireGrants } from './lasting-fault.ts';
+import { type Goal, withGoals } from './story-goals.ts';
 
 /** A held lock delays the removal of its holder's vote, which would hide a lockout. */
 const base = { holdsNothing: true, isBrief: true, severity: 'minor' } as const;
 
-export const storiesOfLastingFaults: Record<string, DeployedStory> = {
+const plots = {
   'lasting-refused-link': {
     ...base,
     warm: 3,
@@ -139,7 +140,28 @@ export const storiesOfLastingFaults: Record<string, DeployedStory> = {
       await requireGrants(run);
     },
   },
-};
+} satisfies Record<string, Plot>;
+
+const egressRule: Goal = ['firewalled voter refuses a query', 'firewalled voter gets a lock'];
+
+export const storiesOfLastingFaults: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'lasting-refused-link': [['firewalled voter loses a link', 'firewalled voter gets a lock']],
+  'lasting-link-with-a-spare': [['cut-off voter times out a link', 'cut-off voter loses its vote']],
+  'lasting-zones': [['cut-off member times out a link', 'cut-off member gets a lock']],
+  'lasting-link-to-the-only-voter': [
+    ['cut-off voter ignores a query', 'cut-off newcomer gets a quorum'],
+  ],
+  'lasting-egress-rule': [egressRule],
+  'lasting-egress-rule-in-a-rollout': [egressRule],
+  'lasting-egress-rule-on-two-hosts': [[...egressRule, 'firewalled newcomer refuses a query']],
+  'lasting-closed-port': [
+    [
+      'firewalled newcomer bootstraps',
+      'firewalled newcomer gets a quorum',
+      'firewalled member gains a vote',
+    ],
+  ],
+});
 
 /** Waits until the choice of voters is final, and returns two of them. */
 async function twoVoters(run: DeployedRun): Promise<readonly [SimNode, SimNode]> {

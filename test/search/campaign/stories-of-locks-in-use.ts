@@ -6,9 +6,10 @@
 
 import type { Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { close } from './stories-of-ordinary-days.ts';
 import { exit, kill, othersThan, quiet, take, waitMsOf } from './stories-of-takeover.ts';
+import { withGoals } from './story-goals.ts';
 
 type Work = () => Promise<void>;
 
@@ -202,7 +203,18 @@ async function play(run: DeployedRun, hasFaults: boolean): Promise<void> {
 
 const leases = [5, 10, 10, 30];
 
-export const storiesOfLocksInUse: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'in-use-holder-vanishes': { ...quiet, leases, play: (run) => play(run, false) },
   'in-use-while-voters-change': { ...quiet, leases, share: 4, play: (run) => play(run, true) },
-};
+} satisfies Record<string, Plot>;
+
+export const storiesOfLocksInUse: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'in-use-holder-vanishes': [
+    ['leader crashes', 'voter adopts a lock', 'peer takes over a lock'],
+    ['leader closes', 'voter adopts a lock'],
+  ],
+  'in-use-while-voters-change': [
+    ['voter adopts a lock', 'member gains a vote', 'peer takes over a lock'],
+    ['voter adopts a lock', 'peer bootstraps', 'peer takes over a lock'],
+  ],
+});

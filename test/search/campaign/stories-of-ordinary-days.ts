@@ -6,7 +6,8 @@
 
 import type { SimNode, SimStopOptions } from '../../../src/sim/index.ts';
 import { drainOf } from './chaos.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
+import { withGoals } from './story-goals.ts';
 
 /** Just below and above the constants of discovery. A mild pause is under 7.5 s. */
 const mildMs = [900, 1_100, 2_900, 3_100, 4_900, 5_100, 6_500, 7_400];
@@ -14,7 +15,7 @@ const anyMs = [...mildMs, 7_900, 8_100, 29_000, 31_000];
 
 const exactList = { cache: 0, lag: 0 };
 
-const stories: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'roll-by-kill-with-surge': mild([2, 2, 3], async (run) => {
     for (const { id } of shuffled(run)) {
       await ready(run, run.deployment.add());
@@ -79,7 +80,24 @@ const stories: Readonly<Record<string, DeployedStory>> = {
       await replace(run, () => anyFault(run));
     },
   },
-};
+} satisfies Record<string, Plot>;
+
+const stories: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'roll-by-kill-with-surge': [['newcomer joins', 'voter crashes', 'dead voter loses its vote']],
+  'roll-by-kill': [['voter crashes', 'newcomer joins', 'dead voter loses its vote']],
+  'busy-successor': [['only voter closes', 'member resumes', 'closing voter loses its vote']],
+  'successor-not-linked': [['only voter closes', 'newcomer joins', 'closing voter loses its vote']],
+  'all-close-one-drains': [['closing member exits', 'lone holder gets a list', 'lone voter exits']],
+  'mild-faults': [['voter pauses'], ['closing voter loses its vote'], ['voter crashes']],
+  'long-pause': [['only voter pauses', 'only voter resumes', 'only voter gets a lock']],
+  'close-beside-silent-voter': [['voter pauses', 'voter closes', 'voter resumes after a lease']],
+  'cold-with-pauses': [['newcomer pauses', 'newcomer resumes', 'newcomer bootstraps']],
+  'cold-beside-crash-loop': [['newcomer crashes', 'newcomer bootstraps']],
+  'fault-in-an-update': [
+    ['voter closes', 'restarted peer starts'],
+    ['voter closes', 'peer resumes'],
+  ],
+});
 
 export const storiesOfOrdinaryDays: Readonly<Record<string, DeployedStory>> = Object.fromEntries(
   Object.entries(stories).flatMap(([title, story]): [string, DeployedStory][] => [
@@ -89,12 +107,12 @@ export const storiesOfOrdinaryDays: Readonly<Record<string, DeployedStory>> = Ob
   ]),
 );
 
-function podsOf({ discovery }: DeployedStory): DeployedStory['discovery'] {
+function podsOf({ discovery }: Plot): Plot['discovery'] {
   return { source: 'kubernetes', lag: discovery?.lag };
 }
 
 /** A story that begins at the moment at which one of these numbers of instances are ready. */
-function mild(counts: readonly number[], action: DeployedStory['play']): DeployedStory {
+function mild(counts: readonly number[], action: Plot['play']): Plot {
   const play = async (run: DeployedRun): Promise<void> => {
     await run.warm(run.sim.random.pick(counts));
     await action(run);

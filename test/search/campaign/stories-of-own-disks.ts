@@ -98,7 +98,7 @@ function onEachPlatform(title: string, goal: JobGoal, story: Play): Record<strin
     const jobs = await story(run, disks);
     await Promise.all(jobs.map((job) => job.stop()));
   };
-  const withDns = { goal, holdsNothing: true, isBrief: true, play } as const;
+  const withDns = { goals: [[goal]], holdsNothing: true, isBrief: true, play } as const;
   return {
     [`${title}-with-dns`]: withDns,
     [`${title}-in-kubernetes`]: { ...withDns, discovery: { source: 'kubernetes' } },

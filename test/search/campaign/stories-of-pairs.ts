@@ -8,6 +8,7 @@ import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts
 import { crashWindowMs } from './job-terms.ts';
 import { PairedJobs } from './paired-jobs.ts';
 import { close } from './stories-of-ordinary-days.ts';
+import type { Goals } from './story-goals.ts';
 
 interface Pair {
   readonly voter: SimNode;
@@ -77,12 +78,16 @@ const exits: Readonly<Record<string, Exit>> = {
 };
 
 const story = { holdsNothing: true, isBrief: true, play, warm: 2 } as const;
-const goal = 'a run of a lost voter was not repeated';
+const goals: Goals = [['only voter crashes', 'a run of a lost voter was not repeated']];
 
 export const storiesOfPairs: Readonly<Record<string, DeployedStory>> = {
-  'schedule-pair-with-dns': { ...story, goal, share: 2 },
-  'schedule-pair-in-kubernetes': { ...story, goal, discovery: { source: 'kubernetes' }, share: 2 },
-  'schedule-pair-on-one-host': { ...story, discovery: { source: 'folder' } },
+  'schedule-pair-with-dns': { ...story, goals, share: 2 },
+  'schedule-pair-in-kubernetes': { ...story, goals, discovery: { source: 'kubernetes' }, share: 2 },
+  'schedule-pair-on-one-host': {
+    ...story,
+    discovery: { source: 'folder' },
+    goals: [['only voter crashes', 'survivor bootstraps', 'peer starts a run']],
+  },
 };
 
 async function play(run: DeployedRun): Promise<void> {

@@ -1,10 +1,11 @@
 /** Stories of `runOnce` with pauses, stalled links, skewed clocks and members (rule 15.9). */
 
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import type { Run } from './run.ts';
 import { SharedWork } from './shared-work.ts';
 import { calm, roomy, type Story } from './story.ts';
+import { withGoals } from './story-goals.ts';
 
 const leaseMs = 4_000;
 
@@ -15,14 +16,22 @@ export const storiesOfResults: Readonly<Record<string, Story>> = {
   'results are replaced, with replicas': fixed(5, 3, replace),
 };
 
-export const deployedResults: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'results-expire': deployed([2, 2, 4], expire),
   'results-replaced': deployed([4, 5], replace),
-};
+} satisfies Record<string, Plot>;
 
-type Plot = (run: Run | DeployedRun, nodes: readonly SimNode[]) => Promise<void>;
+export const deployedResults: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'results-expire': [['peer writes a record', 'peer resumes after a lease', 'peer reads a record']],
+  'results-replaced': [
+    ['peer pauses', 'peer writes a record', 'peer resumes', 'peer reads a record'],
+    ['cut-off peer loses its quorum', 'peer writes a record'],
+  ],
+});
 
-function fixed(voters: number, replicas: number, plot: Plot): Story {
+type Play = (run: Run | DeployedRun, nodes: readonly SimNode[]) => Promise<void>;
+
+function fixed(voters: number, replicas: number, plot: Play): Story {
   const clocks = Array.from({ length: voters + 2 }, (_, at) => {
     return { offsetMs: 1_500 * ((2 * at) % 3), driftPpm: 4_000 * ((at % 3) - 1) };
   });
@@ -32,7 +41,7 @@ function fixed(voters: number, replicas: number, plot: Plot): Story {
   return { faults: calm, mesh, play: plot };
 }
 
-function deployed(counts: readonly number[], plot: Plot): DeployedStory {
+function deployed(counts: readonly number[], plot: Play): Plot {
   const play = async (run: DeployedRun): Promise<void> => {
     const { deployment, sim } = run;
     await run.warm(sim.random.pick(counts));

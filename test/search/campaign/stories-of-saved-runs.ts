@@ -8,11 +8,12 @@ import type { SimProcess } from '../../../src/sim/index.ts';
 import type { Process } from '../../../src/sim/world/process.ts';
 import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
 import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { DueRunCheck } from './due-run-check.ts';
 import { onFileOperation } from './file-operations.ts';
-import { isAlive } from './job-terms.ts';
+import { isAlive, reach } from './job-terms.ts';
 import { runFilesOf } from './saved-run-check.ts';
+import { withGoals } from './story-goals.ts';
 
 const minuteMs = 60_000;
 const dayMs = 86_400_000;
@@ -103,7 +104,9 @@ function stallingDisk({ sim }: DeployedRun, callMs = 0): (ms: number) => void {
   files.directoryOf = (actor) => {
     const sleep = (ms: number, callback: () => void) => (actor as Process).sleep(ms, callback);
     const delayed = async <T>(call: () => Promise<T>): Promise<T> => {
-      await new Promise<void>((done) => sleep(Math.max(callMs, stalledUntil - sim.now), done));
+      const ms = Math.max(callMs, stalledUntil - sim.now);
+      await new Promise<void>((done) => sleep(ms, done));
+      reach(sim, 'a disk call ended late', ms > 1_000);
       return call();
     };
     const directory = directoryOf(actor);
@@ -119,7 +122,7 @@ function stallingDisk({ sim }: DeployedRun, callMs = 0): (ms: number) => void {
   };
 }
 
-function story(play: (run: DeployedRun, job: Job) => Promise<void>): DeployedStory {
+function story(play: (run: DeployedRun, job: Job) => Promise<void>): Plot {
   return {
     discovery: { source: 'folder' },
     holdsNothing: true,
@@ -132,7 +135,7 @@ function story(play: (run: DeployedRun, job: Job) => Promise<void>): DeployedSto
   };
 }
 
-export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   // The disk stalls at some call of a run, and again during a restart (rules 15.20 and 15.26).
   'schedule-stalled-disk': story(async (run, job) => {
     const stall = stallingDisk(run);
@@ -272,7 +275,33 @@ export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = {
     });
     run.check('schedule-health', counts.get('poller') === 3, `The mesh counts ${[...counts]}`);
   }),
-};
+} satisfies Record<string, Plot>;
+
+export const storiesOfSavedRuns: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'schedule-stalled-disk': [
+    ['a disk call ended late', 'peer crashes', 'restarted peer starts', 'a disk call ended late'],
+  ],
+  'schedule-slow-disk': [
+    ['a disk call ended late', 'peer starts a run', 'peer crashes', 'restarted peer starts a run'],
+  ],
+  'schedule-saved-in-drain': [
+    ['peer starts a run', 'lone voter closes', 'a disk call ended late', 'closing voter exits'],
+  ],
+  'schedule-moved-with-retries': [
+    ['peer starts a run', 'peer crashes', 'restarted peer starts a retry'],
+  ],
+  'schedule-more-frequent': [['peer starts a run', 'peer crashes', 'restarted peer starts a run']],
+  'schedule-wrong-boot-clock': [
+    ['peer crashes', 'restarted peer starts a run', 'restarted peer sees its clock jump'],
+  ],
+  'schedule-outdated-survivor': [
+    ['member pauses', 'voter starts a run', 'only voter crashes', 'survivor bootstraps'],
+  ],
+  'schedule-keeps-failing': [
+    ['peer warns (job-failed)', 'peer crashes', 'restarted peer warns (job-failed)'],
+  ],
+  'worker-fails-irregularly': [['peer warns (singleton)', 'peer warns (singleton)']],
+});
 
 function failureCounts(peer: SimProcess['peer']): Map<string, number> {
   const parts = peerParts.get(peer);

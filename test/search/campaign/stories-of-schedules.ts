@@ -14,12 +14,20 @@ import { storiesOfPairs } from './stories-of-pairs.ts';
 import { storiesOfSavedRuns } from './stories-of-saved-runs.ts';
 import { singleJobs } from './stories-of-single-jobs.ts';
 import { calm, crash, cut, type Story, threeWithClocks } from './story.ts';
+import type { Goal } from './story-goals.ts';
 
 const folder = { source: 'folder' } as const;
+const besideBusy: Goal = [
+  'member pauses',
+  'voter starts a run',
+  'only voter crashes',
+  'member resumes',
+  'an attempt followed a crash',
+];
 
 export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   'schedule-deploys': {
-    ...deployed('a stop took an attempt back', [1, 2, 3], async (run, jobs) => {
+    ...deployed(['a stop took an attempt back'], [1, 2, 3], async (run, jobs) => {
       const { random } = run.sim;
       jobs.release = random.pick([{}, { retries: 1 }, { retries: 3 }, { second: 10 }]);
       await run.pass(0, 20);
@@ -29,30 +37,38 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     }),
     severity: 'minor',
   },
-  'schedule-kills': deployed('an attempt followed a crash', [2, 2, 3], kill),
+  'schedule-kills': deployed(['an attempt followed a crash'], [2, 2, 3], kill),
   'schedule-kills-in-a-folder': {
-    ...deployed('an attempt followed a crash', [1, 2, 2, 3], kill),
+    ...deployed(['an attempt followed a crash'], [1, 2, 2, 3], kill),
     discovery: folder,
   },
-  'schedule-busy-survivor': deployed('an attempt followed a crash', [2], killBesideBusy),
+  'schedule-busy-survivor': deployed(besideBusy, [2], killBesideBusy),
   'schedule-busy-survivor-in-a-folder': {
-    ...deployed('an attempt followed a crash', [2], killBesideBusy),
+    ...deployed(besideBusy, [2], killBesideBusy),
     discovery: folder,
   },
-  'schedule-pauses': deployed('an attempt began beside paused work', [2, 3], async (run, jobs) => {
-    const node = await victim(run, jobs);
-    const ms = run.sim.random.pick([3_000, 9_000, 14_000, 25_000]);
-    jobs.harm(ms);
-    node.pause(ms);
-    await run.sim.sleep(ms);
-  }),
-  'schedule-wrong-clocks': deployed('an attempt followed a crash', [3], async (run, jobs) => {
-    const ms = run.sim.random.pick([-70_000, -5_000, -500, 500, 5_000, 20_000]);
-    jobs.jump(await victim(run, jobs), ms);
-    if (run.sim.random.chance(0.5)) await kill(run, jobs);
-  }),
+  'schedule-pauses': deployed(
+    ['an attempt began beside paused work'],
+    [2, 3],
+    async (run, jobs) => {
+      const node = await victim(run, jobs);
+      const ms = run.sim.random.pick([3_000, 9_000, 14_000, 25_000]);
+      jobs.harm(ms);
+      node.pause(ms);
+      await run.sim.sleep(ms);
+    },
+  ),
+  'schedule-wrong-clocks': deployed(
+    ['peer sees its clock jump', 'an attempt followed a crash'],
+    [3],
+    async (run, jobs) => {
+      const ms = run.sim.random.pick([-70_000, -5_000, -500, 500, 5_000, 20_000]);
+      jobs.jump(await victim(run, jobs), ms);
+      if (run.sim.random.chance(0.5)) await kill(run, jobs);
+    },
+  ),
   'schedule-full-stops': {
-    ...deployed('a new instance caught up', [1, 2, 3], async (run, jobs) => {
+    ...deployed(['a new instance caught up'], [1, 2, 3], async (run, jobs) => {
       const { deployment, sim } = run;
       const { length } = deployment.instances;
       await (sim.random.chance(0.5) ? jobs.at() : jobs.atSecond(run.pick('voter'), 55));
@@ -66,7 +82,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   // The write fails, and no other instance is left to take the due time over.
   'schedule-lone-survivor': {
     discovery: { cache: 0, lag: 0 },
-    goal: 'an attempt followed an error of the mesh',
+    goals: [['only voter crashes', 'an attempt followed an error of the mesh']],
     holdsNothing: true,
     isBrief: true,
     warm: 2,
@@ -85,7 +101,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
   },
   // The new instance reads the record before the old one, whose clock is behind, begins the run.
   'schedule-late-successor': {
-    ...deployed('a new instance continued a due time', [1], async (run, jobs) => {
+    ...deployed(['a new instance continued a due time'], [1], async (run, jobs) => {
       const old = run.pick('voter');
       jobs.release = { catchUp: 0 };
       // Start the run only after the new instance has looked twice and reported it (rule 15.31).
@@ -98,7 +114,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     discovery: folder,
   },
   'schedule-crashes-in-a-save': {
-    ...deployed('a run was restored beside a truncated file', [1, 1, 2, 3], async (run, jobs) => {
+    ...deployed(['a run was restored beside a truncated file'], [1, 1, 2, 3], async (run, jobs) => {
       const call = run.sim.random.pick<FileCall>(['create', 'write', 'write', 'flush']);
       const [hash = '', file = ''] = (await atFileCall(run, jobs, [call])).name.split('/');
       const files = runFilesOf(run.sim)?.contents.get(hash);
@@ -111,7 +127,7 @@ export const deployedSchedules: Readonly<Record<string, DeployedStory>> = {
     discovery: folder,
   },
   'schedule-paused-writers': {
-    ...deployed('a paused writer resumed after a later save', [3], async (run, jobs) => {
+    ...deployed(['a paused writer resumed after a later save'], [3], async (run, jobs) => {
       const { sim } = run;
       const { name, node } = await atFileCall(run, jobs, [
         'list',
@@ -175,7 +191,7 @@ export const storiesOfSchedules: Readonly<Record<string, Story>> = {
 
 /** One of these numbers of instances meets a fault three times. */
 function deployed(
-  goal: JobGoal,
+  goal: Goal,
   counts: readonly number[],
   fault: (run: DeployedRun, jobs: ScheduledJobs) => Promise<void>,
 ): DeployedStory {
@@ -191,7 +207,7 @@ function deployed(
     const jobs = new ScheduledJobs(run);
     return jobs.judge(story(run, jobs));
   };
-  return { goal, holdsNothing: true, isBrief: true, play };
+  return { goals: [goal], holdsNothing: true, isBrief: true, play };
 }
 
 function fixed(goal: JobGoal, story: (run: Run, jobs: ScheduledJobs) => Promise<void>): Story {

@@ -1,16 +1,18 @@
 /** Stories that each test one rule for schedules, using work with a known outcome. */
 
 import { peerParts } from '../../../src/peer/peer-parts.ts';
-import type { DeployedStory } from './deployed-run.ts';
+import type { DeployedStory, Plot } from './deployed-run.ts';
 import { onFileOperation } from './file-operations.ts';
+import { reach } from './job-terms.ts';
 import { runFilesOf } from './saved-run-check.ts';
+import { withGoals } from './story-goals.ts';
 
 const onOneHost = { discovery: { source: 'folder' }, holdsNothing: true, isBrief: true } as const;
 
 /** The first due time is in the past, and the second is decades away. */
 const once = 1e12;
 
-export const singleJobs: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   // The work crashes its process, or has a crash handler that calls close() (rules 15.20, 15.21).
   'schedule-crash-loop': {
     ...onOneHost,
@@ -59,6 +61,7 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
     async play(run) {
       let starts = 0;
       const work = (): void => {
+        reach(run.sim, 'a manual rerun failed', starts > 0);
         if (++starts > 1) throw new Error('The rerun fails');
       };
       await run.sim.random.pick(run.deployment.instances).run(async ({ peer, sleep }) => {
@@ -92,7 +95,17 @@ export const singleJobs: Readonly<Record<string, DeployedStory>> = {
       });
       const what = `Runs per event-loop turn: ${turns}`;
       run.check('schedule-done', turns.reduce((sum, count) => sum + count) === 300, what);
+      reach(run.sim, 'a burst of runs was spread over several turns', turns.length > 2);
       run.check('schedule-paced', Math.max(...turns) <= 48, what);
     },
   },
-};
+} satisfies Record<string, Plot>;
+
+export const singleJobs: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'schedule-crash-loop': [
+    ['peer starts a run', 'holder crashes', 'restarted peer starts a retry'],
+    ['holder closes', 'restarted peer starts a retry'],
+  ],
+  'schedule-manual-rerun': [['peer starts a run', 'a manual rerun failed']],
+  'schedule-burst': [['a burst of runs was spread over several turns']],
+});

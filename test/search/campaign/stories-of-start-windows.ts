@@ -57,7 +57,11 @@ export const storiesOfStartWindows: Readonly<Record<string, DeployedStory>> = {
 
 function story(play: (run: DeployedRun, batch: Batch) => Promise<void>): DeployedStory {
   return {
-    goal: 'a start window was full',
+    goals: [
+      ['a start window was full', 'voter crashes'],
+      ['a start window was full', 'slow voter writes a record'],
+      ['a start window was full', 'voter resumes'],
+    ],
     holdsNothing: true,
     isBrief: true,
     network: 'region',

@@ -5,10 +5,11 @@
 
 import type { Lock, Peer } from '../../../src/peer/index.ts';
 import type { SimNode } from '../../../src/sim/index.ts';
-import type { DeployedRun, DeployedStory } from './deployed-run.ts';
+import type { DeployedRun, DeployedStory, Plot } from './deployed-run.ts';
 import { Holders } from './holders.ts';
 import { hasQuorum, meshOf, startFirstInLine } from './stories-of-bootstrap.ts';
 import { exit, kill, othersThan, quiet, take, takeEachKind } from './stories-of-takeover.ts';
+import { type Goal, withGoals } from './story-goals.ts';
 
 type Call = (peer: Peer, name: string, work: () => Promise<void>) => Promise<unknown>;
 
@@ -16,7 +17,7 @@ const withLock: Call = (peer, name, work) => peer.locks.request(name, work);
 const once: Call = (peer, name, work) => peer.runOnce(name, work, { keep: 0 });
 
 /** Each script makes one call, and ends. Until all are done, one is done in each second. */
-function scripts(call: Call, closingShare: number): DeployedStory {
+function scripts(call: Call, closingShare: number): Plot {
   const play = async (run: DeployedRun): Promise<void> => {
     const { deployment, sim } = run;
     const { random } = sim;
@@ -188,7 +189,7 @@ async function killSuccessor(run: DeployedRun): Promise<void> {
 }
 
 /** A survivor exits soon after a bootstrap. The next job does not wait for its records. */
-function endAfterFounding(usesRecords: boolean): DeployedStory {
+function endAfterFounding(usesRecords: boolean): Plot {
   const play = async (run: DeployedRun): Promise<void> => {
     const { deployment, sim } = run;
     const { random } = sim;
@@ -211,7 +212,7 @@ function runJob({ id, peer }: SimNode): Promise<unknown> {
   return peer.runOnce(`job of ${id}`, () => {}, { keep: 5_000 });
 }
 
-export const storiesOfSurvivors: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'folder-scripts-exit': scripts(withLock, 0),
   'folder-scripts-close': scripts(withLock, 1),
   'folder-scripts-once-exit': scripts(once, 0),
@@ -226,4 +227,38 @@ export const storiesOfSurvivors: Readonly<Record<string, DeployedStory>> = {
   'folder-successor-crashes': { ...quiet, network: 1, play: killSuccessor },
   'folder-end-before-first-job': endAfterFounding(false),
   'folder-end-between-jobs': endAfterFounding(true),
-};
+} satisfies Record<string, Plot>;
+
+const scriptExits: Goal = ['voter crashes', 'peer bootstraps', 'peer gets a lock'];
+const scriptCloses: Goal = ['closing member exits', 'peer gets a lock', 'voter closes'];
+
+export const storiesOfSurvivors: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'folder-scripts-exit': [scriptExits],
+  'folder-scripts-close': [scriptCloses],
+  'folder-scripts-once-exit': [['peer writes a record', ...scriptExits]],
+  'folder-scripts-once-close': [['peer writes a record', ...scriptCloses]],
+  'folder-scripts-once-mixed': [['peer writes a record', ...scriptExits], scriptCloses],
+  'folder-stream-of-scripts': [['holder pauses', 'newcomer crashes', 'newcomer bootstraps']],
+  'folder-founder-comes-last': [['newcomer follows', 'member gets a lock', 'voter gets a lock']],
+  'folder-crowd-needs-one-mesh': [['newcomer bootstraps', 'mesh size is 10', 'member crashes']],
+  'folder-any-holders-end': [
+    ['holder crashes', 'holder carries a lock', 'peer takes over a lock'],
+    ['holder crashes', 'survivor crashes'],
+  ],
+  'folder-all-keep-each-kind': [
+    [
+      'holder carries a shared lock',
+      'peer bootstraps',
+      'voter crashes',
+      'holder carries a shared lock',
+    ],
+  ],
+  'folder-all-keep-their-work': [
+    ['peer reads a record', 'voter crashes', 'leader follows', 'peer writes a record'],
+  ],
+  'folder-successor-crashes': [['voter closes', 'successor crashes']],
+  'folder-end-before-first-job': [['survivor bootstraps', 'peer crashes', 'peer writes a record']],
+  'folder-end-between-jobs': [
+    ['peer writes a record', 'survivor bootstraps', 'peer crashes', 'peer reads a record'],
+  ],
+});

@@ -3,13 +3,14 @@
 import { type Lock, LockmeshError, type Peer } from '../../../src/peer/index.ts';
 import type { SimNode, SimProcess } from '../../../src/sim/index.ts';
 import { runStateOf } from '../../support/sim-internals.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { cut } from './stories-of-bootstrap.ts';
+import { type Goals, withGoals } from './story-goals.ts';
 
 export type Held = Omit<Lock, 'downgrade'>;
 
 const folder = { discovery: { source: 'folder' }, isBrief: true } as const;
-export const quiet: Omit<DeployedStory, 'play'> = { ...folder, holdsNothing: true };
+export const quiet: Omit<Plot, 'play'> = { ...folder, holdsNothing: true };
 const stealing = { peer: { allowSteal: true } } as const;
 
 export function othersThan({ deployment, sim }: DeployedRun, node: SimNode): readonly SimNode[] {
@@ -51,7 +52,7 @@ async function join(run: DeployedRun): Promise<SimNode> {
 }
 
 /** Only the holder's own lock waits, and no other process loses a lock. */
-function killHolder(role: 'voter' | 'member', warm: number): DeployedStory {
+function killHolder(role: 'voter' | 'member', warm: number): Plot {
   const play = async (run: DeployedRun): Promise<void> => {
     const holder = run.pick(role);
     const others = othersThan(run, holder);
@@ -284,7 +285,7 @@ async function killAtRandom(run: DeployedRun): Promise<void> {
   await run.pass(45);
 }
 
-export const storiesOfTakeover: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'takeover-voter-of-2': killHolder('voter', 2),
   'takeover-member-of-2': killHolder('member', 2),
   'takeover-voter-of-3': killHolder('voter', 3),
@@ -300,4 +301,40 @@ export const storiesOfTakeover: Readonly<Record<string, DeployedStory>> = {
   'takeover-awaits-other-holder': { ...folder, warm: 4, play: killQuorum },
   'takeover-chaos': { ...folder, play: killAtRandom },
   'takeover-chaos-with-steal': { ...folder, ...stealing, play: killAtRandom },
-};
+} satisfies Record<string, Plot>;
+
+const takeoverChaos: Goals = [
+  ['holder carries a lock', 'peer takes over a lock'],
+  ['survivor crashes'],
+  ['survivor pauses'],
+];
+
+function takeoverFrom(holder: 'voter' | 'member' | 'only member'): Goals {
+  return [[`${holder} crashes`, 'voter adopts a lock', 'peer takes over a lock']];
+}
+
+export const storiesOfTakeover: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'takeover-voter-of-2': [['only voter crashes', 'survivor bootstraps', 'peer takes over a lock']],
+  'takeover-member-of-2': takeoverFrom('only member'),
+  'takeover-voter-of-3': takeoverFrom('voter'),
+  'takeover-voter-of-4': takeoverFrom('voter'),
+  'takeover-member-of-4': takeoverFrom('member'),
+  'takeover-new-voter': [
+    ['closing voter loses its vote', 'only voter crashes', 'peer takes over a lock'],
+  ],
+  'takeover-spares-paused-holder': [['holder pauses', 'voter loses a link', 'holder resumes']],
+  'takeover-keeps-each-kind': [
+    ['only voter crashes', 'holder carries a shared lock', 'newcomer joins'],
+  ],
+  'takeover-keeps-each-kind-with-steal': [['holder carries a shared lock', 'peer steals a lock']],
+  'takeover-keeps-leadership': [['only voter crashes', 'leader bootstraps', 'newcomer joins']],
+  'takeover-keeps-jobs': [['only voter crashes', 'holder carries a lock', 'peer writes a record']],
+  'takeover-between-two-writes': [
+    ['cut-off voter writes a record', 'holder bootstraps', 'lone voter writes a record'],
+  ],
+  'takeover-awaits-other-holder': [
+    ['voter crashes', 'voter crashes', 'holder follows', 'holder bootstraps'],
+  ],
+  'takeover-chaos': takeoverChaos,
+  'takeover-chaos-with-steal': [...takeoverChaos, ['peer steals a lock']],
+});

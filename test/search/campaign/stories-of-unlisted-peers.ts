@@ -13,9 +13,10 @@ import type { Instance, Placement } from '../../../src/sim/world/discovery.ts';
 import { omitFromOwnList } from '../../support/own-list.ts';
 import { allowTwoMeshes } from '../../support/rule-checks/run-checks.ts';
 import { drainOf } from './chaos.ts';
-import { type DeployedRun, type DeployedStory, isReady } from './deployed-run.ts';
+import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { confirm, hasQuorum, start, votes } from './stories-of-bootstrap.ts';
 import { delayStatuses, firstLock, podOf, pods } from './stories-of-kubernetes.ts';
+import { type Goal, rollout, withGoals } from './story-goals.ts';
 import { setLabel, unbindToken } from './unlisted-pods.ts';
 
 /** What a network policy does with the connections that it does not admit. */
@@ -407,11 +408,11 @@ const healthyPods = { ...kubernetes, severity: 'orderly', share: 1 / 2 } as cons
 const healthyDns = { isBrief: true, severity: 'orderly', share: 1 / 2 } as const;
 const exactDns = { discovery: { cache: 0, lag: 0, zones: 5 }, isBrief: true, warm: [1] } as const;
 
-function labelOf(role: 'voter' | 'member', warm: number): DeployedStory {
+function labelOf(role: 'voter' | 'member', warm: number): Plot {
   return { ...healthyPods, warm, play: (run) => removeAndRestoreLabel(run, role) };
 }
 
-export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = {
+const plots = {
   'unlisted-policy-drops': { ...kubernetes, leases, play: (run) => removeLabels(run, 'drops') },
   'unlisted-policy-rejects': { ...kubernetes, leases, play: (run) => removeLabels(run, 'rejects') },
   'unlisted-policy-drops-job': { ...onePod, play: (run) => removeLabelBesideJob(run, 'drops') },
@@ -466,4 +467,62 @@ export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = {
     play: updateTwoWithoutClose,
   },
   'unlisted-healthy-script': { ...healthyDns, play: updateBesideScript },
-};
+} satisfies Record<string, Plot>;
+
+const resignation: Goal = ['hidden voter resigns (unlisted)', 'newcomer bootstraps'];
+const batchProgram: Goal = ['unlisted holder gains a vote', ...resignation];
+const relabeling: Goal = ['unlisted voter loses its vote', 'terminating voter loses its vote'];
+const unlistedMember: Goal = ['unlisted member gets a lock', 'terminating voter loses its vote'];
+const readyOnlyDns: Goal = ['unlisted newcomer joins', 'closing voter loses its vote'];
+
+export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
+  'unlisted-policy-drops': [resignation],
+  'unlisted-policy-rejects': [resignation],
+  'unlisted-policy-drops-job': [resignation, ['hidden peer loses a lock']],
+  'unlisted-policy-rejects-job': [resignation, ['hidden peer loses a lock']],
+  'unlisted-member-gets-vote': [['unlisted member gains a vote', ...resignation]],
+  'unlisted-voter-pauses': [['hidden voter pauses', 'paused voter runs during a bootstrap']],
+  'unlisted-reused-ip': [
+    ['only voter crashes', 'newcomer gets no list', 'cut-off newcomer runs during a bootstrap'],
+  ],
+  'unlisted-reused-ip-unbound-token': [
+    ['only voter crashes', 'newcomer bootstraps', ...resignation],
+  ],
+  'unlisted-sidecar': [
+    ['only voter crashes', 'stopped voter resigns (unlisted)', 'newcomer bootstraps'],
+  ],
+  'unlisted-sidecar-is-busy': [['only voter crashes', 'stopped voter ignores a query']],
+  'unlisted-batch-program': [batchProgram],
+  'unlisted-batch-program-short-delay': [batchProgram],
+  'unlisted-batch-program-longer-delay': [batchProgram],
+  'unlisted-batch-program-longer-lease': [batchProgram],
+  'unlisted-programs-are-cut-off': [['hidden peer loses a lock', 'hidden survivor gets no list']],
+  'unlisted-voter-could-grow': [
+    ['booting peer refuses a query', 'cut-off newcomer joins', ...resignation],
+  ],
+  'unlisted-successor-is-cleared': [
+    ['booting peer refuses a query', 'cut-off newcomer joins', ...resignation],
+  ],
+  'unlisted-healthy-voter-of-1': [relabeling],
+  'unlisted-healthy-voter-of-2': [relabeling],
+  'unlisted-healthy-voter-of-3': [relabeling],
+  'unlisted-healthy-voter-of-4': [relabeling],
+  'unlisted-healthy-after-scale-down': [['mesh size is 1', 'unlisted voter loses its vote']],
+  'unlisted-healthy-member-of-2': [unlistedMember],
+  'unlisted-healthy-member-of-4': [unlistedMember],
+  'unlisted-healthy-member-in-update': [
+    ['unlisted member gains a vote', 'unlisted voter loses its vote'],
+  ],
+  'unlisted-healthy-empty-lists': [['unlisted voter warns (not-listed)', 'voter gets a lock']],
+  'unlisted-healthy-ready-only-dns-1': [readyOnlyDns],
+  'unlisted-healthy-ready-only-dns-3': [readyOnlyDns],
+  'unlisted-healthy-batch-program': [[...rollout, ...rollout, 'unlisted member closes']],
+  'unlisted-healthy-two-programs': [
+    ['mesh size is 3', 'unlisted member closes', 'unlisted member closes'],
+  ],
+  'unlisted-healthy-lists-of-others': [
+    ['restarted peer gains a vote', 'unlisted voter gets a list'],
+  ],
+  'unlisted-healthy-no-close': [['peer crashes', 'unlisted newcomer joins', 'voter crashes']],
+  'unlisted-healthy-script': [[...rollout, 'unlisted member closes']],
+});
