@@ -102,8 +102,12 @@ async function killSubset(run: DeployedRun): Promise<void> {
   const { random } = sim;
   const count = random.between(2, 6);
   const holders = await Holders.start(run, count);
-  for (const node of random.shuffled(deployment.instances).slice(random.between(1, count - 1)))
-    kill(run, node);
+  // A random subset rarely leaves several survivors without a quorum.
+  if (count > 3 && random.chance(0.6)) holders.killQuorum();
+  else {
+    const victims = random.shuffled(deployment.instances).slice(random.between(1, count - 1));
+    for (const node of victims) kill(run, node);
+  }
   if (deployment.instances.length > 1 && random.chance(0.8)) {
     await run.pass(random.pick([0, 0.25]), random.pick([0.26, 0.4]));
     const mishap = random.pick(['crash', 'crash', 'close', 'short pause', 'long pause'] as const);
