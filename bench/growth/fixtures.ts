@@ -74,7 +74,7 @@ async function start(context: Context, options: PeerOptions[], voterCount: numbe
     const voting = voters.filter((voter) => voter.state === 'voting');
     return state === 'ready' && change === null && voting.length >= voterCount;
   };
-  await until('the mesh has all its voters', () => peers.every(hasSettled));
+  await until('the mesh has all its voters', () => peers.every(hasSettled), 300_000);
   return { ...context, peers, peer: peers[0] ?? assert.fail('The mesh has no peer') };
 }
 
