@@ -1,4 +1,4 @@
-# Runs the README's test command, the long tests, and on Linux also the static checks.
+# Runs the README's test command, and then npm run check on Linux, or else the portable tests.
 # The full checks are in .ci/run, which needs root on Debian.
 name: Test
 
@@ -30,6 +30,6 @@ jobs:
       - if: runner.os != 'Linux'
         run: npm test
       - if: runner.os != 'Linux'
-        run: npx vitest run --project "long*"
+        run: npx vitest run --project "long*" --project "slow*" # only the portable files
       - if: runner.os == 'Linux'
         run: npm run check # includes the tests of npm test

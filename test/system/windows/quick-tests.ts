@@ -16,7 +16,7 @@ export async function runQuickTests(): Promise<void> {
     execSync('npm ci --os=win32 --cpu=x64 --ignore-scripts', { cwd });
     if (process.platform !== 'win32') addRandomLibrary(cwd);
     const vitest = 'node_modules/vitest/vitest.mjs';
-    const projects = ['--project=quick*', '--project=long*'];
+    const projects = ['--project=quick*', '--project=long*', '--project=slow*'];
     const args = [vitest, 'run', ...projects, '--reporter=dot'];
     console.log(await runWindowsNode(args, { cwd, timeout: 1_200_000 }));
   } finally {
