@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { joinMesh } from '../../../../src/tools/cli/run/join-mesh.ts';
 import { takeLock } from '../../../../src/tools/cli/run/take-lock.ts';
@@ -75,6 +75,21 @@ test('arguments, standard streams and the exit code pass through unchanged', asy
 
 test('the exit code of a command that starts its own session passes through', async () => {
   expect((await startJob('exec setsid sh -c "exit 5"', inFolder()).ended).code).toBe(5);
+});
+
+test.each([
+  ['token-floor', /^Cannot keep the latest fencing token .*\n$/],
+  ['in-use', /^(Cannot (list the|read which) locks .*\n){2}$/],
+  // This warning comes from close(), just before the process exits.
+  ['runs/notes', /^Cannot read or save the shutdown note .*\n$/],
+])('if %s is unusable, it prints a warning and still runs the command', async (name, warning) => {
+  const env = inFolder();
+  const path = join(env.LOCKMESH_DISCOVER, name);
+  // A file in the place of the subdirectory stops even root.
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  writeFileSync(path, '');
+  const result = await startJob('echo ran', env).ended;
+  expect(result).toEqual({ code: 0, stdout: 'ran\n', stderr: expect.stringMatching(warning) });
 });
 
 test('a command that cannot start exits with 126 or 127, and frees the lock', async () => {
