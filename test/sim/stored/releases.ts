@@ -1,4 +1,4 @@
-/** What each release found in the files that it stored. record.ts prints the entry for a new one. */
+/** What each release found in the files that it stored. record.ts prints a new entry. */
 
 interface StoredRelease {
   readonly commit: string;
