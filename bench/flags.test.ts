@@ -24,8 +24,8 @@ describe('flags', () => {
   });
 
   test('select systems, which keep their predefined order', () => {
-    expect(speedFlags(['--systems', 'redis, central,lockmesh-3']).systems).toEqual([
-      'central',
+    expect(speedFlags(['--systems', 'redis, floor-two,lockmesh-3']).systems).toEqual([
+      'floor-two',
       'lockmesh-3',
       'redis',
     ]);
@@ -41,7 +41,7 @@ describe('flags', () => {
     [['--suite', 'batches', '--systems', 'redis'], 'with --systems redis: --systems belongs to'],
     [['--suite', 'batches', '--measures', 'in64'], 'Cannot measure in64: --measures takes idle'],
     [['--suite', 'service', '--pairs', '0'], '--pairs must be 1 or more, received 0'],
-    [['--suite', 'service', '--systems', 'lockmesh-7'], 'Cannot measure lockmesh-7'],
+    [['--suite', 'service', '--systems', 'lockmesh-5'], 'Cannot measure lockmesh-5'],
     [['--suite', 'single-host', '--measures', 'hot'], 'suite single-host with --measures hot'],
     [['--pairs', '10'], 'Cannot run suite speed with --pairs 10'],
     [['--measures', 'idle'], 'Cannot measure idle'],
@@ -98,14 +98,14 @@ describe('a run', () => {
 
   test('with --quick omits the systems and measurements that the first ratios do not need', () => {
     const quick = planOf(speedFlags(['--quick']));
-    expect(names('--quick')).not.toContain('lockmesh-7');
+    expect(names('--quick')).not.toContain('lockmesh-sealed');
     expect(names('--quick')).toContain('redlock-3');
     expect(quick.measures).toEqual(['sequential', 'in64', 'contended']);
     expect(quick.life).toBe(false);
   });
 
   test('measures the systems in --systems, even with --quick', () => {
-    expect(names('--quick', '--systems', 'lockmesh-7')).toEqual(['lockmesh-7']);
+    expect(names('--quick', '--systems', 'lockmesh-sealed')).toEqual(['lockmesh-sealed']);
   });
 
   test('takes only the measurements in --measures', () => {

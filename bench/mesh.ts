@@ -13,8 +13,6 @@ export const clientProcesses = 3;
 
 export interface MeshSpec {
   readonly voters: number;
-  /** So many peers without a vote, which then are the clients: 0, unless given. */
-  readonly members?: number;
   /** Whether the links are sealed, as between machines without TLS. */
   readonly seals?: boolean;
   /** How the voters are reached; directly, unless given. */
@@ -23,30 +21,24 @@ export interface MeshSpec {
   readonly probes?: boolean;
 }
 
-/** The clients are the members, or three of the voters where there are none. */
+/** The first three voters are the clients. */
 export async function startMesh(children: Children, spec: MeshSpec): Promise<Running> {
-  const { members = 0, route = direct, probes = true } = spec;
+  const { route = direct, probes = true } = spec;
   const ports = await freePorts(spec.voters);
   const dialled = await Promise.all(ports.map(route));
   const voters = Object.fromEntries(dialled.map((port, at) => [`v${at}`, port]));
-  const voterIds = Object.keys(voters);
-  const memberIds = Array.from({ length: members }, (_, at) => `m${at}`);
-  const clientIds = members > 0 ? memberIds : voterIds.slice(0, clientProcesses);
-  const start = (id: string): Promise<WorkerProcess> => {
+  const start = (port: number, at: number): Promise<WorkerProcess> => {
     const setup: LockmeshSetup = {
       type: 'lockmesh',
-      id,
+      id: `v${at}`,
       voters,
-      port: ports[voterIds.indexOf(id)] ?? null,
-      members: members > 0,
-      probes: probes && clientIds.includes(id),
+      port,
+      probes: probes && at < clientProcesses,
       seals: spec.seals ?? false,
     };
     return startProcess(setup, children);
   };
-  const [clients, others] = await Promise.all([
-    Promise.all(clientIds.map(start)),
-    Promise.all(voterIds.filter((id) => !clientIds.includes(id)).map(start)),
-  ]);
-  return { clients, others, services: [] };
+  const peers = await Promise.all(ports.map(start));
+  const clients = peers.slice(0, clientProcesses);
+  return { clients, others: peers.slice(clientProcesses), services: [] };
 }

@@ -45,11 +45,7 @@ const quickTimes: Times = {
 
 /** What the ratios of a quick run are made of. */
 const quickMeasures: Readonly<Partial<Record<SystemName, readonly MeasureName[]>>> = {
-  'floor-one': ['sequential'],
   'floor-two': ['sequential'],
-  'floor-four': ['sequential'],
-  'floor-batched': ['in64'],
-  central: ['contended'],
   'lockmesh-3': ['sequential', 'in64', 'contended'],
   'lockmesh-5': ['sequential', 'contended'],
   redis: ['sequential', 'in64'],

@@ -5,20 +5,16 @@ import { ratioNames, ratiosOf } from './ratios.ts';
 import { type Medians, Results } from './results.ts';
 
 const medians: Medians = {
-  'floor-one': { sequential: { acquireP50Ms: 0.04 } },
   'floor-two': { sequential: { acquireP50Ms: 0.05 } },
-  'floor-batched': { in64: { pairsPerS: 120_000 } },
-  'floor-four': { sequential: { acquireP50Ms: 0.08 } },
   'redis-pipelined': { in64: { pairsPerS: 40_000 } },
   'lockmesh-5': {
     sequential: { acquireP50Ms: 0.1, acquireP99Ms: 0.3 },
     contended: { grantsPerS: 3_000 },
   },
-  central: { contended: { grantsPerS: 10_000 } },
   'lockmesh-3': {
     sequential: { acquireP50Ms: 0.06, pairP50Ms: 0.08 },
     in64: { pairsPerS: 60_000, cpuSPer10kPairs: 0.2 },
-    contended: { grantsPerS: 12_000, jain: 0.999, maxOverMin: 1.01, handoffP50Ms: 0.03 },
+    contended: { grantsPerS: 12_000, jain: 0.999, maxOverMin: 1.01 },
     waiters10: { grantsPerS: 12_000 },
     waiters10k: { grantsPerS: 9_000 },
   },
@@ -31,19 +27,15 @@ describe('ratios', () => {
     const expected = {
       acquireOverFloor: 1.2,
       acquireOverRedis: 0.5,
-      pairsOverBatchedFloor: 0.5,
       pairsOverRedis: 2,
       pairsOverRedlock3: 10,
-      contendedOverCentral: 1.2,
       jain: 0.999,
       maxOverMin: 1.01,
-      handoffOverOneWay: 1.5,
       cpuOverRedlock3: 0.1,
       waiters10kOver10: 0.75,
       pairOverRedis: 0.4,
       pairsOverPipelinedRedis: 1.5,
       contendedSlowestOverFastest: 0.5,
-      fiveAcquireOverFloor: 1.25,
       fiveP99OverP50: 3,
       fiveContendedOverThree: 0.25,
       aloneCachedOverMutex: 4,
@@ -85,6 +77,6 @@ describe('results', () => {
 
   test('report the worst value across all rounds', () => {
     expect(results.worst('redis', 'overlaps')).toBe(2);
-    expect(results.worst('central', 'overlaps')).toBe(0);
+    expect(results.worst('redlock-3', 'overlaps')).toBe(0);
   });
 });

@@ -10,19 +10,15 @@ import type { SystemName } from './system-names.ts';
 export const ratioNames = [
   'acquireOverFloor',
   'acquireOverRedis',
-  'pairsOverBatchedFloor',
   'pairsOverRedis',
   'pairsOverRedlock3',
-  'contendedOverCentral',
   'jain',
   'maxOverMin',
-  'handoffOverOneWay',
   'cpuOverRedlock3',
   'waiters10kOver10',
   'pairOverRedis',
   'pairsOverPipelinedRedis',
   'contendedSlowestOverFastest',
-  'fiveAcquireOverFloor',
   'fiveP99OverP50',
   'fiveContendedOverThree',
   'aloneCachedOverMutex',
@@ -44,19 +40,15 @@ export function ratiosOf(
   const pairs = of('lockmesh-3', 'in64', 'pairsPerS');
   const grants = of('lockmesh-3', 'contended', 'grantsPerS');
   const cpu = of('lockmesh-3', 'in64', 'cpuSPer10kPairs');
-  const oneWay = of('floor-one', 'sequential', 'acquireP50Ms') / 2;
   const five = of('lockmesh-5', 'sequential', 'acquireP50Ms');
   const rates = rounds.flatMap((round) => round['lockmesh-3']?.contended?.grantsPerS ?? []);
   return allOrNull({
     acquireOverFloor: acquire / of('floor-two', 'sequential', 'acquireP50Ms'),
     acquireOverRedis: acquire / of('redis', 'sequential', 'acquireP50Ms'),
-    pairsOverBatchedFloor: pairs / of('floor-batched', 'in64', 'pairsPerS'),
     pairsOverRedis: pairs / of('redis', 'in64', 'pairsPerS'),
     pairsOverRedlock3: pairs / of('redlock-3', 'in64', 'pairsPerS'),
-    contendedOverCentral: grants / of('central', 'contended', 'grantsPerS'),
     jain: of('lockmesh-3', 'contended', 'jain'),
     maxOverMin: of('lockmesh-3', 'contended', 'maxOverMin'),
-    handoffOverOneWay: of('lockmesh-3', 'contended', 'handoffP50Ms') / oneWay,
     cpuOverRedlock3: cpu / of('redlock-3', 'in64', 'cpuSPer10kPairs'),
     waiters10kOver10:
       of('lockmesh-3', 'waiters10k', 'grantsPerS') / of('lockmesh-3', 'waiters10', 'grantsPerS'),
@@ -65,7 +57,6 @@ export function ratiosOf(
     pairsOverPipelinedRedis: pairs / of('redis-pipelined', 'in64', 'pairsPerS'),
     contendedSlowestOverFastest:
       rates.length > 1 ? Math.min(...rates) / Math.max(...rates) : Number.NaN,
-    fiveAcquireOverFloor: five / of('floor-four', 'sequential', 'acquireP50Ms'),
     fiveP99OverP50: of('lockmesh-5', 'sequential', 'acquireP99Ms') / five,
     fiveContendedOverThree: of('lockmesh-5', 'contended', 'grantsPerS') / grants,
     aloneCachedOverMutex: (alone.cachedPerS ?? Number.NaN) / (alone.mutexPerS ?? Number.NaN),

@@ -1,9 +1,9 @@
 /**
  * The messages of the bare services: records of one length, about that of a PREPARE with its frame.
- * A frame holds one of them, or several.
+ * A frame holds one of them.
  */
 
-export const recordBytes = 64;
+const recordBytes = 64;
 
 /** What a record asks for, or tells. */
 export const asks = 1;
@@ -19,22 +19,18 @@ export interface BenchRecord {
   readonly key: string;
 }
 
-/** Writes the record at `at`, where there must be room. */
-export function writeRecord(into: Buffer, at: number, { kind, id, key }: BenchRecord): void {
-  into[at] = kind;
-  into.writeUInt32LE(id, at + 1);
-  into[at + keyAt - 1] = into.write(key, at + keyAt, keyBytesMax, 'latin1');
+export function frameOf({ kind, id, key }: BenchRecord): Buffer {
+  const frame = Buffer.allocUnsafe(recordBytes);
+  frame[0] = kind;
+  frame.writeUInt32LE(id, 1);
+  frame[keyAt - 1] = frame.write(key, keyAt, keyBytesMax, 'latin1');
+  return frame;
 }
 
-export function kindAt(from: Buffer, at: number): number {
-  return from[at] ?? 0;
+export function kindOf(frame: Buffer): number {
+  return frame[0] ?? 0;
 }
 
-export function idAt(from: Buffer, at: number): number {
-  return from.readUInt32LE(at + 1);
-}
-
-export function keyIn(from: Buffer, at: number): string {
-  const length = from[at + keyAt - 1] ?? 0;
-  return from.toString('latin1', at + keyAt, at + keyAt + length);
+export function idOf(frame: Buffer): number {
+  return frame.readUInt32LE(1);
 }

@@ -3,16 +3,9 @@
  */
 
 const names = [
-  'floor-one',
   'floor-two',
-  'floor-four',
-  'floor-batched',
-  'central',
-  'lockmesh-1',
   'lockmesh-3',
   'lockmesh-5',
-  'lockmesh-7',
-  'lockmesh-member',
   'lockmesh-sealed',
   'redis',
   'redis-pipelined',

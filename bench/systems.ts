@@ -41,25 +41,9 @@ const mesh = { needs: [], locks: true, heldMax: 0, waitersMax: 0 };
 const floor = { needs: [], locks: false, heldMax: 0, waitersMax: 0 };
 
 const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
-  'floor-one': { ...floor, start: (children) => startFloor(children, { servers: 1 }) },
-  'floor-two': { ...floor, start: (children) => startFloor(children, { servers: 2 }) },
-  'floor-four': { ...floor, start: (children) => startFloor(children, { servers: 4 }) },
-  'floor-batched': {
-    ...floor,
-    start: (children) => startFloor(children, { servers: 2, batched: true }),
-  },
-  central: { ...queues, start: startCentral },
-  'lockmesh-1': {
-    ...mesh,
-    start: (children) => startMesh(children, { voters: 1, members: clientProcesses }),
-  },
+  'floor-two': { ...floor, start: startFloor },
   'lockmesh-3': { ...queues, start: (children) => startMesh(children, { voters: 3 }) },
   'lockmesh-5': { ...mesh, start: (children) => startMesh(children, { voters: 5 }) },
-  'lockmesh-7': { ...mesh, start: (children) => startMesh(children, { voters: 7 }) },
-  'lockmesh-member': {
-    ...mesh,
-    start: (children) => startMesh(children, { voters: 3, members: clientProcesses }),
-  },
   'lockmesh-sealed': {
     ...mesh,
     start: (children) => startMesh(children, { voters: 3, seals: true }),
@@ -88,7 +72,7 @@ export const routedStarts: Readonly<
   'lockmesh-3': (children, route) => startMesh(children, { voters: 3, route, probes: false }),
   redis: (children, route) => startOneRedis(children, false, route),
   'redlock-3': startRedlock,
-  'floor-two': (children, route) => startFloor(children, { servers: 2, route }),
+  'floor-two': startFloor,
 };
 
 async function startOneRedis(
@@ -134,27 +118,12 @@ async function startClients(
   return { clients: await Promise.all(starts), others: [], services: pids };
 }
 
-interface FloorSpec {
-  readonly servers: number;
-  readonly batched?: boolean;
-  readonly route?: Route;
-}
-
-/** With two servers there are as many processes as with three peers. One is sent no releases. */
-async function startFloor(
-  children: Children,
-  { servers, batched = false, route = direct }: FloorSpec,
-): Promise<Running> {
+/** With two servers there are as many processes as with three peers. */
+async function startFloor(children: Children, route = direct): Promise<Running> {
   const others = await Promise.all(
-    Array.from({ length: servers }, () => startProcess({ type: 'echo-server' }, children)),
+    Array.from({ length: 2 }, () => startProcess({ type: 'echo-server' }, children)),
   );
   const ports = await Promise.all(others.map(({ port }) => route(port)));
-  const setup: ClientSetup = { type: 'floor', ports, batched, releases: servers > 1 };
+  const setup: ClientSetup = { type: 'floor', ports, releases: true };
   return { clients: [await startProcess(setup, children)], others, services: [] };
-}
-
-async function startCentral(children: Children): Promise<Running> {
-  const server = await startProcess({ type: 'central-server' }, children);
-  const running = await startClients(children, { type: 'central', port: server.port }, []);
-  return { ...running, others: [server] };
 }

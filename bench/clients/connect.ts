@@ -2,10 +2,8 @@
  * From what a process is told to be to what it is.
  */
 
-import { serveCentral } from '../servers/central-server.ts';
 import { serveEcho } from '../servers/echo-server.ts';
 import { RelayServer } from '../servers/relay-server.ts';
-import { connectCentral } from './central-client.ts';
 import { connectDiscover } from './discover-client.ts';
 import { connectFloor } from './floor-client.ts';
 import type { LockClient } from './lock-client.ts';
@@ -22,8 +20,6 @@ export type Role =
 
 export async function takeRole(setup: ProcessSetup): Promise<Role> {
   switch (setup.type) {
-    case 'central-server':
-      return { role: 'server', port: await serveCentral() };
     case 'echo-server':
       return { role: 'server', port: await serveEcho() };
     case 'relay-server':
@@ -39,8 +35,6 @@ function connect(setup: ClientSetup): Promise<LockClient> {
       return connectLockmesh(setup);
     case 'discover':
       return connectDiscover(setup);
-    case 'central':
-      return connectCentral(setup.port);
     case 'floor':
       return connectFloor(setup);
     case 'redis':

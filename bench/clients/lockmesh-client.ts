@@ -26,7 +26,7 @@ async function assertOthersVote(peer: Peer): Promise<void> {
 }
 
 function optionsOf(setup: LockmeshSetup): PeerOptions {
-  const { id, voters, port, members } = setup;
+  const { id, voters, port } = setup;
   // A dial to 0.0.0.0 stays on loopback, but a peer cannot know that. So it seals the link.
   const host = setup.seals ? '0.0.0.0' : '127.0.0.1';
   const urls = Object.entries(voters).map(([each, port]) => [each, `ws://${host}:${port}`]);
@@ -34,9 +34,8 @@ function optionsOf(setup: LockmeshSetup): PeerOptions {
     id,
     lease: leaseMs,
     limits: { waitersMax: 20_000 },
-    ...(port === null ? {} : { listen: { host: '127.0.0.1', port } }),
+    listen: { host: '127.0.0.1', port },
     logger: false,
-    members,
     secret: 'only for the benchmark',
     voters: Object.fromEntries(urls),
   };

@@ -6,31 +6,26 @@
 export type ClientSetup =
   | LockmeshSetup
   | DiscoverSetup
-  | { readonly type: 'central'; readonly port: number }
   | FloorSetup
   | { readonly type: 'redis'; readonly port: number; readonly pipelines: boolean }
   | { readonly type: 'redlock'; readonly ports: readonly number[] };
 
-/** What sends to all of these ports, and waits for half of the answers. */
+/** What sends to all of these ports, and waits for the first response. */
 export interface FloorSetup {
   readonly type: 'floor';
   readonly ports: readonly number[];
-  /** How what is sent in a turn of the event loop leaves: all in one frame, or a frame each. */
-  readonly batched: boolean;
   /** Whether a release is sent. */
   readonly releases: boolean;
 }
 
-/** A peer: one of the voters, if its id is theirs, or else a member. */
+/** One of the fixed voters. */
 export interface LockmeshSetup {
   readonly type: 'lockmesh';
   readonly id: string;
   /** The ports that are dialled. */
   readonly voters: Readonly<Record<string, number>>;
-  /** Where it listens; `null` for a member. */
-  readonly port: number | null;
-  /** Whether there are members. */
-  readonly members: boolean;
+  /** Where it listens. */
+  readonly port: number;
   /** Whether it first takes one lock, to check that it needs the votes of other processes. */
   readonly probes: boolean;
   /** Whether it seals its links. */
@@ -47,7 +42,7 @@ export interface DiscoverSetup {
 
 /** A bare server over WebSockets, on a free port that it tells. */
 export interface WsServerSetup {
-  readonly type: 'central-server' | 'echo-server';
+  readonly type: 'echo-server';
 }
 
 export type ProcessSetup = ClientSetup | WsServerSetup | { readonly type: 'relay-server' };

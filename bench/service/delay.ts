@@ -35,7 +35,7 @@ export async function startDelay(children: Children): Promise<Delay> {
   let holdMs = oneWayMs;
   const route: Route = (port) => relay.call('relay', { port, holdMs });
   const dial = (port: number): Promise<WorkerProcess> =>
-    startProcess({ type: 'floor', ports: [port], batched: false, releases: false }, children);
+    startProcess({ type: 'floor', ports: [port], releases: false }, children);
   const measure = async (trips: number): Promise<DelayFigures> => {
     const clients = await Promise.all([dial(echo.port), route(echo.port).then(dial)]);
     const { fromMs } = spanOf(0);
