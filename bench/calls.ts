@@ -18,14 +18,6 @@ export interface Calls {
   readonly relay: Call<{ readonly port: number; readonly holdMs: number }, number>;
   /** Contenders for one key, which hold it for no time. Returns a list of grants for each. */
   readonly contend: Call<Span & Contention, readonly Grants[]>;
-  /** Takes and keeps locks of fresh keys. */
-  readonly hold: Call<Keys & { readonly count: number }, null>;
-  /** Waits so many times for one key; each claim that is granted is released at once. */
-  readonly queue: Call<{ readonly key: string; readonly count: number }, null>;
-  /** Releases what `hold` keeps. Returns when it began, by the machine's clock. */
-  readonly letGo: Call<null, number>;
-  /** Waits until nothing that `queue` asked for is left. */
-  readonly drained: Call<null, null>;
   /** Takes and keeps one lock; returns when it had it, by the machine's clock. */
   readonly take: Call<{ readonly key: string }, number>;
   /** Creates a peer with `discover`, and waits until it is ready. */
@@ -33,8 +25,6 @@ export interface Calls {
   readonly place: Call<null, Place>;
   /** Seconds of processor time that the process has used so far. */
   readonly cpu: Call<null, number>;
-  /** Bytes of the heap after a collection. */
-  readonly heap: Call<null, number>;
   /** Leaves in an orderly way; the process ends. */
   readonly close: Call<null, null>;
 }
@@ -73,8 +63,6 @@ interface Keys {
 interface Contention {
   readonly key: string;
   readonly contenders: number;
-  /** How long waiters may still wait after the end, in milliseconds. */
-  readonly graceMs: number;
 }
 
 /** How long each acquire took, in milliseconds; and how long all of it took. */

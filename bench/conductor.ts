@@ -8,7 +8,6 @@ import type { Children } from './children.ts';
 import type { SpeedFlags } from './flags.ts';
 import type { MeasureName } from './measure-names.ts';
 import { measureContention } from './measures/contention.ts';
-import { measureHeld, measureQueued } from './measures/memory.ts';
 import { measurePairs } from './measures/pairs.ts';
 import { claimsIn, type Plan, takesPart } from './plan.ts';
 import { type Figures, Results } from './results.ts';
@@ -26,9 +25,6 @@ const pauseMs = 50;
 const contenders = 8;
 /** Until all have asked, and their claims are in the queue. */
 const gatherMs = 200;
-const gatherManyMs = 1_500;
-/** Until the last of 10,000 have had their turn. */
-const graceMs = 15_000;
 
 /** Starts those for which everything is installed; says what is missing for the others. */
 export async function startSystems(
@@ -70,7 +66,7 @@ export async function measure(run: Run): Promise<Results> {
       for (const { system, running } of systems) {
         await sleep(pauseMs);
         try {
-          const figures = await take(name, { system, running }, plan);
+          const figures = await take(name, running, plan);
           results.add({ system: system.name, measure: name, round, figures });
         } catch (error) {
           say(`${system.name}: ${name} failed: ${firstLine(error)}`);
@@ -96,7 +92,7 @@ async function warmUp({ flags, plan, started }: Run): Promise<void> {
       await measurePairs(running, { claims: 64, forMs, pairsMax: 40_000 });
       await measurePairs(running, { claims: 1, forMs, pairsMax: 10_000 });
     }
-    const isContended = plan.measures.some((name) => /^(contended|waiters)/.test(name));
+    const isContended = plan.measures.includes('contended');
     if (isContended && takesPart(system, 'contended', flags)) await contendUntilFlat(running);
   }
 }
@@ -113,25 +109,14 @@ async function contendUntilFlat(running: Running): Promise<void> {
 }
 
 /** Takes one measure of one system. */
-async function take(
-  name: MeasureName,
-  { system, running }: Started,
-  { times }: Plan,
-): Promise<Figures> {
+async function take(name: MeasureName, running: Running, { times }: Plan): Promise<Figures> {
   const claims = claimsIn(name);
   if (claims !== null) {
     const forMs = claims === 1 ? times.sequentialMs : times.inFlightMs;
     return { ...(await measurePairs(running, { claims, forMs })) };
   }
-  if (name === 'held') return measureHeld(running, system);
-  if (name === 'queued') return measureQueued(running, system);
-  const load = {
-    contended: { contenders, forMs: times.contendedMs, warmUpMs: gatherMs },
-    waiters10: { contenders: 10, forMs: times.waitersMs, warmUpMs: gatherManyMs, graceMs },
-    waiters10k: { contenders: 10_000, forMs: times.waitersMs, warmUpMs: gatherManyMs, graceMs },
-  };
-  if (name !== 'contended' && name !== 'waiters10' && name !== 'waiters10k') return {};
-  return { ...(await measureContention(running, load[name])) };
+  const load = { contenders, forMs: times.contendedMs, warmUpMs: gatherMs };
+  return { ...(await measureContention(running, load)) };
 }
 
 function firstLine(error: unknown): string {

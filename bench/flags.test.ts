@@ -96,7 +96,7 @@ describe('a run', () => {
     expect(names()).toEqual(systemNames);
   });
 
-  test('with --quick omits the systems and measurements that the first ratios do not need', () => {
+  test('with --quick omits the systems that the first ratios do not need', () => {
     const quick = planOf(speedFlags(['--quick']));
     expect(names('--quick')).not.toContain('lockmesh-sealed');
     expect(names('--quick')).toContain('redlock-3');
@@ -109,8 +109,8 @@ describe('a run', () => {
   });
 
   test('takes only the measurements in --measures', () => {
-    const plan = planOf(speedFlags(['--measures', 'held,in64']));
-    expect(plan.measures).toEqual(['in64', 'held']);
+    const plan = planOf(speedFlags(['--measures', 'contended,in64']));
+    expect(plan.measures).toEqual(['in64', 'contended']);
     expect(plan.life).toBe(false);
   });
 

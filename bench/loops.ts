@@ -6,6 +6,9 @@ import { type Grants, type Latencies, type OrderOf, perGrant } from './calls.ts'
 import type { LockClient } from './clients/lock-client.ts';
 import { clockMs } from './clock.ts';
 
+/** How long waiters may still wait after the end. */
+const graceMs = 2_000;
+
 /** One pair after the other. */
 export function runSequential(
   client: LockClient,
@@ -45,7 +48,7 @@ export async function runInFlight(
  */
 export async function runContenders(
   client: LockClient,
-  { fromMs, untilMs, key, contenders, graceMs }: OrderOf<'contend'>,
+  { fromMs, untilMs, key, contenders }: OrderOf<'contend'>,
 ): Promise<readonly Grants[]> {
   await until(fromMs);
   const all = Array.from({ length: contenders }, () => new Contender(client, key));

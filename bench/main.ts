@@ -10,7 +10,7 @@
  * - `service`, `batches`, `single-host` and `long-holds`: `medians` and `figures`. Each figure is a
  *   number, or `null` if a measurement is missing.
  * - `growth`: `medians`, by row and figure, as in `acquire.largeOverRelease`.
- * - `speed`: `systems` (medians by system, measurement and figure), `life`, `alone`, `ratios` and
+ * - `speed`: `systems` (medians by system, measurement and figure), `life`, `ratios` and
  *   `service`, which is `null` with `--systems` or `--measures`.
  */
 

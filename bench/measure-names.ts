@@ -2,15 +2,7 @@
  * The measures by name, in the order of a round. `in64` is 64 pairs in flight.
  */
 
-const names = [
-  'sequential',
-  'in64',
-  'contended',
-  'waiters10',
-  'waiters10k',
-  'held',
-  'queued',
-] as const;
+const names = ['sequential', 'in64', 'contended'] as const;
 
 export type MeasureName = (typeof names)[number];
 

@@ -3,7 +3,7 @@
  */
 
 import type { SpeedFlags } from './flags.ts';
-import type { MeasureName } from './measure-names.ts';
+import { type MeasureName, measureNames } from './measure-names.ts';
 import { type SystemName, systemNames } from './system-names.ts';
 import { type System, systemOf } from './systems.ts';
 
@@ -12,7 +12,7 @@ export interface Plan {
   readonly systems: readonly System[];
   /** In the order of a round. */
   readonly measures: readonly MeasureName[];
-  /** Whether a mesh is also watched while it is idle and while peers leave. */
+  /** Whether a mesh is also watched while peers leave. */
   readonly life: boolean;
   readonly times: Times;
 }
@@ -22,7 +22,6 @@ export interface Times {
   readonly sequentialMs: number;
   readonly inFlightMs: number;
   readonly contendedMs: number;
-  readonly waitersMs: number;
   /** At most, for each way of warming up before the first round. */
   readonly warmUpMs: number;
 }
@@ -31,7 +30,6 @@ const fullTimes: Times = {
   sequentialMs: 1_000,
   inFlightMs: 1_500,
   contendedMs: 1_500,
-  waitersMs: 1_500,
   warmUpMs: 4_000,
 };
 
@@ -39,7 +37,6 @@ const quickTimes: Times = {
   sequentialMs: 400,
   inFlightMs: 600,
   contendedMs: 600,
-  waitersMs: 0,
   warmUpMs: 1_000,
 };
 
@@ -53,17 +50,13 @@ const quickMeasures: Readonly<Partial<Record<SystemName, readonly MeasureName[]>
   'redlock-3': ['in64'],
 };
 
-const roundMeasures: readonly MeasureName[] = ['sequential', 'in64', 'contended'];
-const lastMeasures: readonly MeasureName[] = ['waiters10', 'waiters10k', 'held', 'queued'];
-
 export function planOf({ quick, rounds, systems, measures }: SpeedFlags): Plan {
   const named = systems ?? systemNames;
   const chosen = quick && systems === null ? named.filter((name) => name in quickMeasures) : named;
-  const inFull = [...roundMeasures, ...lastMeasures];
   return {
     rounds,
     systems: chosen.map(systemOf),
-    measures: measures ?? (quick ? roundMeasures : inFull),
+    measures: measures ?? measureNames,
     life: !quick && measures === null && chosen.includes('lockmesh-3'),
     times: quick ? quickTimes : fullTimes,
   };
@@ -74,18 +67,7 @@ export function takesPart(system: System, measure: MeasureName, flags: SpeedFlag
   if (flags.quick && flags.systems === null) {
     return quickMeasures[system.name]?.includes(measure) ?? false;
   }
-  switch (measure) {
-    case 'contended':
-      return system.locks;
-    case 'waiters10':
-    case 'waiters10k':
-    case 'queued':
-      return system.waitersMax >= 10_000;
-    case 'held':
-      return system.heldMax > 0;
-    default:
-      return true;
-  }
+  return measure !== 'contended' || system.locks;
 }
 
 /** How many pairs are in flight in a measure; `null` for one of another kind. */

@@ -30,34 +30,9 @@ function timesIn(stat: string): readonly number[] {
   return fields.slice(11, 15).map(Number);
 }
 
-/** Bytes of memory that these processes need, shared ones in parts. */
-export function memoryBytes(pids: readonly number[]): number {
-  return sum(pids.map((pid) => pssIn(read(`/proc/${pid}/smaps_rollup`))));
-}
-
-/** Of the text of /proc/PID/smaps_rollup. */
-export function pssIn(rollup: string): number {
-  return 1_024 * Number(/^Pss:\s+(\d+) kB$/m.exec(rollup)?.[1] ?? 0);
-}
-
-/** The traffic of all processes on loopback so far. */
-export interface Traffic {
-  /** With the headers of TCP and IP, and with acknowledgements. */
-  readonly bytes: number;
-  /** Segments of TCP with data: about as many as there were writes. */
-  readonly messages: number;
-}
-
-export function traffic(): Traffic {
-  return {
-    bytes: loopbackBytesIn(read('/proc/net/dev')),
-    messages: dataSegmentsIn(read('/proc/net/netstat')),
-  };
-}
-
-/** Of the text of /proc/net/dev. */
-export function loopbackBytesIn(dev: string): number {
-  return Number(/^\s*lo:\s*(\d+)/m.exec(dev)?.[1] ?? Number.NaN);
+/** The TCP data segments that all processes have sent so far: about one for each write. */
+export function dataSegments(): number {
+  return dataSegmentsIn(read('/proc/net/netstat'));
 }
 
 /** Of the text of /proc/net/netstat, which has a line of names and one of values. */

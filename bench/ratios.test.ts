@@ -15,8 +15,6 @@ const medians: Medians = {
     sequential: { acquireP50Ms: 0.06, pairP50Ms: 0.08 },
     in64: { pairsPerS: 60_000, cpuSPer10kPairs: 0.2 },
     contended: { grantsPerS: 12_000, jain: 0.999, maxOverMin: 1.01 },
-    waiters10: { grantsPerS: 12_000 },
-    waiters10k: { grantsPerS: 9_000 },
   },
   redis: { sequential: { acquireP50Ms: 0.12, pairP50Ms: 0.2 }, in64: { pairsPerS: 30_000 } },
   'redlock-3': { in64: { pairsPerS: 6_000, cpuSPer10kPairs: 2 } },
@@ -32,19 +30,14 @@ describe('ratios', () => {
       jain: 0.999,
       maxOverMin: 1.01,
       cpuOverRedlock3: 0.1,
-      waiters10kOver10: 0.75,
       pairOverRedis: 0.4,
       pairsOverPipelinedRedis: 1.5,
       contendedSlowestOverFastest: 0.5,
       fiveP99OverP50: 3,
       fiveContendedOverThree: 0.25,
-      aloneCachedOverMutex: 4,
-      aloneImportMs: 50,
-      aloneFirstLockMs: 6,
     };
     const rounds = [medians, { 'lockmesh-3': { contended: { grantsPerS: 6_000 } } }];
-    const alone = { cachedPerS: 8, mutexPerS: 2, importMs: 50, firstLockMs: 6 };
-    const ratios = ratiosOf(medians, rounds, alone);
+    const ratios = ratiosOf(medians, rounds);
     expect(Object.keys(ratios)).toEqual(Object.keys(expected));
     for (const name of ratioNames) expect(ratios[name], name).toBeCloseTo(expected[name]);
   });

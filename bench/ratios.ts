@@ -3,7 +3,7 @@
  */
 
 import type { MeasureName } from './measure-names.ts';
-import type { Figures, Medians } from './results.ts';
+import type { Medians } from './results.ts';
 import type { SystemName } from './system-names.ts';
 
 /** What a run is judged by, in the order in which it is printed. */
@@ -15,25 +15,17 @@ export const ratioNames = [
   'jain',
   'maxOverMin',
   'cpuOverRedlock3',
-  'waiters10kOver10',
   'pairOverRedis',
   'pairsOverPipelinedRedis',
   'contendedSlowestOverFastest',
   'fiveP99OverP50',
   'fiveContendedOverThree',
-  'aloneCachedOverMutex',
-  'aloneImportMs',
-  'aloneFirstLockMs',
 ] as const;
 
 export type RatioName = (typeof ratioNames)[number];
 export type Ratios = Readonly<Record<RatioName, number | null>>;
 
-export function ratiosOf(
-  medians: Medians,
-  rounds: readonly Medians[] = [],
-  alone: Figures = {},
-): Ratios {
+export function ratiosOf(medians: Medians, rounds: readonly Medians[] = []): Ratios {
   const of = (system: SystemName, measure: MeasureName, figure: string): number =>
     medians[system]?.[measure]?.[figure] ?? Number.NaN;
   const acquire = of('lockmesh-3', 'sequential', 'acquireP50Ms');
@@ -50,8 +42,6 @@ export function ratiosOf(
     jain: of('lockmesh-3', 'contended', 'jain'),
     maxOverMin: of('lockmesh-3', 'contended', 'maxOverMin'),
     cpuOverRedlock3: cpu / of('redlock-3', 'in64', 'cpuSPer10kPairs'),
-    waiters10kOver10:
-      of('lockmesh-3', 'waiters10k', 'grantsPerS') / of('lockmesh-3', 'waiters10', 'grantsPerS'),
     pairOverRedis:
       of('lockmesh-3', 'sequential', 'pairP50Ms') / of('redis', 'sequential', 'pairP50Ms'),
     pairsOverPipelinedRedis: pairs / of('redis-pipelined', 'in64', 'pairsPerS'),
@@ -59,9 +49,6 @@ export function ratiosOf(
       rates.length > 1 ? Math.min(...rates) / Math.max(...rates) : Number.NaN,
     fiveP99OverP50: of('lockmesh-5', 'sequential', 'acquireP99Ms') / five,
     fiveContendedOverThree: of('lockmesh-5', 'contended', 'grantsPerS') / grants,
-    aloneCachedOverMutex: (alone.cachedPerS ?? Number.NaN) / (alone.mutexPerS ?? Number.NaN),
-    aloneImportMs: alone.importMs ?? Number.NaN,
-    aloneFirstLockMs: alone.firstLockMs ?? Number.NaN,
   });
 }
 

@@ -20,7 +20,6 @@ interface Table {
 
 const pairCosts: readonly Column[] = [
   ['cpu s/10k', ({ cpuSPer10kPairs }) => fixed(cpuSPer10kPairs, 2)],
-  ['bytes/pair', ({ bytesPerPair }) => fixed(bytesPerPair, 0)],
   ['messages/pair', ({ messagesPerPair }) => fixed(messagesPerPair, 2)],
 ];
 
@@ -49,18 +48,6 @@ const tables: readonly Table[] = [
     measure: 'contended',
     columns: contentionColumns,
   },
-  { title: '10 contenders', measure: 'waiters10', columns: contentionColumns.slice(0, 3) },
-  { title: '10,000 contenders', measure: 'waiters10k', columns: contentionColumns.slice(0, 3) },
-  {
-    title: 'Memory per held lock, across all processes',
-    measure: 'held',
-    columns: [['bytes', ({ bytesPerHeldLock }) => fixed(bytesPerHeldLock, 0)]],
-  },
-  {
-    title: 'Memory per waiting claim, across all processes',
-    measure: 'queued',
-    columns: [['bytes', ({ bytesPerWaiter }) => fixed(bytesPerWaiter, 0)]],
-  },
 ];
 
 /** One table for each measure that was taken. */
@@ -79,12 +66,11 @@ export function tablesOf(medians: Medians): readonly string[] {
 export function ratioTable(ratios: Ratios, byRound: readonly Ratios[]): string {
   const rows = ratioNames.map((name) => [name, show(ratios[name]), rangeOf(name, byRound)]);
   const headings = ['', 'median', 'rounds'];
-  return `lockmesh with 3 voters, with five, and alone\n${aligned([headings, ...rows])}`;
+  return `lockmesh with 3 and 5 voters\n${aligned([headings, ...rows])}`;
 }
 
-export function lifeLines({ idlePercent, handOverMs, takeoverMs, leaseMs }: LifeFigures): string {
+export function lifeLines({ handOverMs, takeoverMs, leaseMs }: LifeFigures): string {
   return [
-    `idle mesh of three: ${idlePercent.toFixed(2)} % of a core`,
     `graceful shutdown: next holder after ${handOverMs.map(ms).join(', ')}`,
     `SIGKILL: next holder after ${ms(takeoverMs)} (lease ${ms(leaseMs)})`,
   ].join('\n');

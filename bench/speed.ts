@@ -5,12 +5,11 @@
 
 import { measure, startSystems } from './conductor.ts';
 import { type SpeedFlags, wholeService } from './flags.ts';
-import { measureAlone } from './measures/alone.ts';
 import { type LifeFigures, measureLife } from './measures/life.ts';
 import { planOf } from './plan.ts';
 import { type Ratios, ratiosOf } from './ratios.ts';
 import { lifeLines, overlapLines, ratioTable, tablesOf } from './report.ts';
-import type { Figures, Medians } from './results.ts';
+import type { Medians } from './results.ts';
 import { runService } from './service/suite.ts';
 import type { Stage } from './stage.ts';
 import type { Summary } from './steps.ts';
@@ -20,7 +19,6 @@ interface SpeedSummary {
   readonly service: Summary | null;
   readonly systems: Medians;
   readonly life: LifeFigures | null;
-  readonly alone: Figures;
   readonly ratios: Ratios;
 }
 
@@ -35,13 +33,12 @@ export async function runSpeed(flags: SpeedFlags, { children, say }: Stage): Pro
 
   const medians = results.medians();
   const rounds = Array.from({ length: plan.rounds }, (_, at) => results.round(at + 1));
-  const alone = isWhole ? measureAlone() : {};
-  const ratios = ratiosOf(medians, rounds, alone);
+  const ratios = ratiosOf(medians, rounds);
   const byRound = rounds.map((round) => ratiosOf(round));
   const life = plan.life ? await measureLife() : null;
   for (const table of tablesOf(medians)) say(`\n${table}`);
   for (const line of overlapLines(results)) say(`\n${line}`);
   if (life !== null) say(`\n${lifeLines(life)}`);
   say(`\n${ratioTable(ratios, byRound)}`);
-  return { service, systems: medians, life, alone, ratios };
+  return { service, systems: medians, life, ratios };
 }

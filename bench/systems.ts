@@ -24,34 +24,25 @@ export interface System {
   readonly needs: readonly Need[];
   /** Whether it excludes; a floor does not. */
   readonly locks: boolean;
-  /** How many locks one client holds at once to measure their memory; 0 to skip that. */
-  readonly heldMax: number;
-  /** How many claims wait for a key to see what it costs, in a queue that the system keeps. */
-  readonly waitersMax: number;
   readonly start: (children: Children) => Promise<Running>;
 }
 
 export type Need = 'redis-server' | 'ioredis' | 'redlock';
 
-const many = 10_000;
-
-const services = { locks: true, heldMax: many, waitersMax: 0 };
-const queues = { needs: [], locks: true, heldMax: many, waitersMax: many };
-const mesh = { needs: [], locks: true, heldMax: 0, waitersMax: 0 };
-const floor = { needs: [], locks: false, heldMax: 0, waitersMax: 0 };
+const mesh = { needs: [], locks: true };
 
 const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
-  'floor-two': { ...floor, start: startFloor },
-  'lockmesh-3': { ...queues, start: (children) => startMesh(children, { voters: 3 }) },
+  'floor-two': { needs: [], locks: false, start: startFloor },
+  'lockmesh-3': { ...mesh, start: (children) => startMesh(children, { voters: 3 }) },
   'lockmesh-5': { ...mesh, start: (children) => startMesh(children, { voters: 5 }) },
   'lockmesh-sealed': {
     ...mesh,
     start: (children) => startMesh(children, { voters: 3, seals: true }),
   },
   redis: redisSystem(false),
-  'redis-pipelined': { ...redisSystem(true), heldMax: 0 },
+  'redis-pipelined': redisSystem(true),
   'redlock-3': {
-    ...services,
+    locks: true,
     needs: ['redis-server', 'ioredis', 'redlock'],
     start: startRedlock,
   },
@@ -59,7 +50,7 @@ const catalogue: Readonly<Record<SystemName, Omit<System, 'name'>>> = {
 
 function redisSystem(pipelines: boolean): Omit<System, 'name'> {
   return {
-    ...services,
+    locks: true,
     needs: ['redis-server', 'ioredis'],
     start: (children) => startOneRedis(children, pipelines),
   };

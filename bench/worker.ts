@@ -3,7 +3,6 @@
  * conductor asks of it, and ends with it.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { takeOrders } from '../test/support/parent.ts';
 import type { AnswerOf, CallName, OrderOf, Outcome, WorkerOrders } from './calls.ts';
 import { takeRole } from './clients/connect.ts';
@@ -17,14 +16,9 @@ type Handlers = {
   readonly [Name in CallName]: (order: OrderOf<Name>) => Promise<AnswerOf<Name>>;
 };
 
-/** So many claims at once while locks are taken to be kept. */
-const takenAtOnce = 60;
-
 const setup: ProcessSetup = JSON.parse(process.argv[2] ?? '');
 const role = await takeRole(setup);
 const held: Held[] = [];
-/** Each comes to the error of a claim that failed, or to `null`. */
-const queued: Promise<unknown>[] = [];
 
 const handlers: Handlers = {
   sequential: (order) => runSequential(client(), order),
@@ -36,33 +30,6 @@ const handlers: Handlers = {
     throw new Error('This process is not a relay');
   },
   contend: (order) => runContenders(client(), order),
-  hold: async ({ prefix, count }) => {
-    let next = 0;
-    const takeSome = async (): Promise<void> => {
-      while (next < count) {
-        next += 1;
-        held.push(await client().acquire(`${prefix}:${next}`));
-      }
-    };
-    await Promise.all(Array.from({ length: Math.min(count, takenAtOnce) }, takeSome));
-    return null;
-  },
-  queue: async ({ key, count }) => {
-    for (let left = count; left > 0; left -= 1) {
-      queued.push(takeAndRelease(key));
-    }
-    return null;
-  },
-  letGo: async () => {
-    const beganMs = clockMs();
-    await Promise.all(held.splice(0).map((lock) => lock.release()));
-    return beganMs;
-  },
-  drained: async () => {
-    const failures = (await Promise.all(queued.splice(0))).filter((error) => error !== null);
-    if (failures.length > 0) throw failures[0];
-    return null;
-  },
   take: async ({ key }) => {
     held.push(await client().acquire(key));
     return clockMs();
@@ -75,15 +42,6 @@ const handlers: Handlers = {
   cpu: async () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;
-  },
-  heap: async () => {
-    // What hangs on buffers goes with the collection after the one that finds them free.
-    for (let left = 3; left > 0; left -= 1) {
-      globalThis.gc?.();
-      await sleep(50);
-    }
-    const { external, heapUsed } = process.memoryUsage();
-    return heapUsed + external;
   },
   close: async () => {
     await Promise.all(held.splice(0).map((lock) => lock.release()));
@@ -98,16 +56,6 @@ takeOrders({ port: () => (role.role === 'server' ? role.port : 0), call } satisf
 function client(): LockClient {
   if (role.role === 'client') return role.client;
   throw new Error('A server cannot take locks');
-}
-
-async function takeAndRelease(key: string): Promise<unknown> {
-  try {
-    const lock = await client().acquire(key);
-    await lock.release();
-    return null;
-  } catch (error) {
-    return error;
-  }
 }
 
 async function call(name: CallName, order: unknown): Promise<Outcome> {

@@ -1,5 +1,5 @@
 /**
- * A peer of lockmesh, as users make one, but for limits that let 10,000 claims wait for one key.
+ * A peer of lockmesh, as users make one.
  */
 
 import { createPeer, type Peer, type PeerOptions } from 'lockmesh';
@@ -33,7 +33,6 @@ function optionsOf(setup: LockmeshSetup): PeerOptions {
   return {
     id,
     lease: leaseMs,
-    limits: { waitersMax: 20_000 },
     listen: { host: '127.0.0.1', port },
     logger: false,
     secret: 'only for the benchmark',

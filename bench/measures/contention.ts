@@ -27,19 +27,17 @@ export interface ContentionLoad {
   readonly forMs: number;
   /** What is left out at the beginning, while not all have begun. */
   readonly warmUpMs: number;
-  /** How long waiters may still wait after the end. */
-  readonly graceMs?: number;
 }
 
 export async function measureContention(
   running: Running,
-  { contenders, forMs, warmUpMs, graceMs = 2_000 }: ContentionLoad,
+  { contenders, forMs, warmUpMs }: ContentionLoad,
 ): Promise<ContentionFigures> {
   const span = spanOf(warmUpMs + forMs);
   const key = freshPrefix();
   const shares = shared(contenders, running.clients.length);
   const calls = running.clients.map((client, at) =>
-    client.call('contend', { ...span, key, contenders: shares[at] ?? 0, graceMs }),
+    client.call('contend', { ...span, key, contenders: shares[at] ?? 0 }),
   );
   // None goes on while something else is measured, also when another has failed.
   await Promise.allSettled(calls);

@@ -3,7 +3,7 @@
  * fresh key: how long an acquire takes, how many pairs there are in a second, and what they cost.
  */
 
-import { cpuSeconds, traffic } from '../proc.ts';
+import { cpuSeconds, dataSegments } from '../proc.ts';
 import { pidsOf, type Running } from '../running.ts';
 import { quantile } from '../statistics.ts';
 import { freshPrefix, spanOf } from './span.ts';
@@ -14,7 +14,6 @@ export interface PairFigures {
   readonly pairP50Ms: number;
   readonly pairsPerS: number;
   readonly cpuSPer10kPairs: number;
-  readonly bytesPerPair: number;
   readonly messagesPerPair: number;
 }
 
@@ -35,13 +34,13 @@ export async function measurePairs(
   const pids = pidsOf(running);
   const order = { ...spanOf(forMs), pairsMax, prefix: freshPrefix() };
   const cpuBefore = cpuSeconds(pids);
-  const trafficBefore = traffic();
+  const segmentsBefore = dataSegments();
   const { acquireMs, pairMs, tookMs } =
     claims === 1
       ? await client.call('sequential', order)
       : await client.call('inFlight', { ...order, claims });
   const cpuAfter = cpuSeconds(pids);
-  const trafficAfter = traffic();
+  const segmentsAfter = dataSegments();
   const pairs = acquireMs.length;
   return {
     acquireP50Ms: quantile(acquireMs, 0.5),
@@ -49,7 +48,6 @@ export async function measurePairs(
     pairP50Ms: quantile(pairMs, 0.5),
     pairsPerS: (pairs / tookMs) * 1_000,
     cpuSPer10kPairs: ((cpuAfter - cpuBefore) / pairs) * 10_000,
-    bytesPerPair: (trafficAfter.bytes - trafficBefore.bytes) / pairs,
-    messagesPerPair: (trafficAfter.messages - trafficBefore.messages) / pairs,
+    messagesPerPair: (segmentsAfter - segmentsBefore) / pairs,
   };
 }
