@@ -16,8 +16,8 @@ export interface Calls {
   readonly block: Call<{ readonly untilMs: number; readonly spanMaxMs: number }, number>;
   /** Opens a port of the relay that leads to `port`, and returns it. */
   readonly relay: Call<{ readonly port: number; readonly holdMs: number }, number>;
-  /** Contenders for one key, which hold it for no time. Returns a list of grants for each. */
-  readonly contend: Call<Span & Contention, readonly Grants[]>;
+  /** Contenders for one key, which hold it for no time. */
+  readonly contend: Call<Span & Contention, Grants>;
   /** Takes and keeps one lock; returns when it had it, by the machine's clock. */
   readonly take: Call<{ readonly key: string }, number>;
   /** Creates a peer with `discover`, and waits until it is ready. */
@@ -73,14 +73,11 @@ export interface Latencies {
   readonly tookMs: number;
 }
 
-/**
- * Three times for each claim, in a row: requested, granted, released. The last two are Infinity if
- * the run ended before the grant.
- */
+/** Two times for each grant, in a row: granted and released. */
 export type Grants = Float64Array;
 
 /** How many numbers a grant takes among {@link Grants}. */
-export const perGrant = 3;
+export const perGrant = 2;
 
 /** The commands of a benchmark process. */
 export interface WorkerOrders {

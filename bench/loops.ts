@@ -2,7 +2,7 @@
  * The loops that are measured. They run in the process of the client, and count what it sees.
  */
 
-import { type Grants, type Latencies, type OrderOf, perGrant } from './calls.ts';
+import type { Grants, Latencies, OrderOf } from './calls.ts';
 import type { LockClient } from './clients/lock-client.ts';
 import { clockMs } from './clock.ts';
 
@@ -44,64 +44,36 @@ export async function runInFlight(
 
 /**
  * So many contenders for one key. Each asks again as soon as it has released; what it waits for at
- * the end, it still takes, if that comes soon. What does not is a grant that was never had.
+ * the end, it still takes, if that comes soon.
  */
 export async function runContenders(
   client: LockClient,
   { fromMs, untilMs, key, contenders }: OrderOf<'contend'>,
-): Promise<readonly Grants[]> {
+): Promise<Grants> {
   await until(fromMs);
-  const all = Array.from({ length: contenders }, () => new Contender(client, key));
+  const grants = new Column();
+  const contend = async (): Promise<void> => {
+    while (clockMs() < untilMs) {
+      const lock = await client.acquire(key);
+      const hadMs = clockMs();
+      const releasedMs = clockMs();
+      const released = lock.release();
+      grants.push(hadMs);
+      grants.push(releasedMs);
+      await released;
+    }
+  };
   let failure: Error | null = null;
-  const contending = all.map((each) =>
-    each.contend(untilMs).catch((error: Error) => {
+  const contending = Array.from({ length: contenders }, () =>
+    contend().catch((error: Error) => {
       failure ??= error;
     }),
   );
   await Promise.race([Promise.all(contending), until(untilMs + graceMs)]);
   if (failure !== null) throw failure;
-  const grants = all.map((each) => each.grants());
   // What those reject with who now give up comes too late to count.
   client.giveUp?.();
-  return grants;
-}
-
-class Contender {
-  readonly #client: LockClient;
-  readonly #key: string;
-  readonly #grants = new Column();
-  /** Since when it waits; Infinity while it does not. */
-  #askedMs = Number.POSITIVE_INFINITY;
-
-  constructor(client: LockClient, key: string) {
-    this.#client = client;
-    this.#key = key;
-  }
-
-  async contend(untilMs: number): Promise<void> {
-    for (let now = clockMs(); now < untilMs; now = clockMs()) {
-      this.#askedMs = now;
-      const lock = await this.#client.acquire(this.#key);
-      const hadMs = clockMs();
-      this.#askedMs = Number.POSITIVE_INFINITY;
-      const releasedMs = clockMs();
-      const released = lock.release();
-      this.#grants.push(now);
-      this.#grants.push(hadMs);
-      this.#grants.push(releasedMs);
-      await released;
-    }
-  }
-
-  grants(): Grants {
-    const had = this.#grants.values();
-    if (this.#askedMs === Number.POSITIVE_INFINITY) return had;
-    const never = Number.POSITIVE_INFINITY;
-    const all = new Float64Array(had.length + perGrant);
-    all.set(had);
-    all.set([this.#askedMs, never, never], had.length);
-    return all;
-  }
+  return grants.values();
 }
 
 /** By the clock of the machine. */

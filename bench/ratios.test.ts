@@ -14,7 +14,7 @@ const medians: Medians = {
   'lockmesh-3': {
     sequential: { acquireP50Ms: 0.06, pairP50Ms: 0.08 },
     in64: { pairsPerS: 60_000, cpuSPer10kPairs: 0.2 },
-    contended: { grantsPerS: 12_000, jain: 0.999, maxOverMin: 1.01 },
+    contended: { grantsPerS: 12_000 },
   },
   redis: { sequential: { acquireP50Ms: 0.12, pairP50Ms: 0.2 }, in64: { pairsPerS: 30_000 } },
   'redlock-3': { in64: { pairsPerS: 6_000, cpuSPer10kPairs: 2 } },
@@ -27,8 +27,6 @@ describe('ratios', () => {
       acquireOverRedis: 0.5,
       pairsOverRedis: 2,
       pairsOverRedlock3: 10,
-      jain: 0.999,
-      maxOverMin: 1.01,
       cpuOverRedlock3: 0.1,
       pairOverRedis: 0.4,
       pairsOverPipelinedRedis: 1.5,

@@ -12,8 +12,6 @@ export const ratioNames = [
   'acquireOverRedis',
   'pairsOverRedis',
   'pairsOverRedlock3',
-  'jain',
-  'maxOverMin',
   'cpuOverRedlock3',
   'pairOverRedis',
   'pairsOverPipelinedRedis',
@@ -39,8 +37,6 @@ export function ratiosOf(medians: Medians, rounds: readonly Medians[] = []): Rat
     acquireOverRedis: acquire / of('redis', 'sequential', 'acquireP50Ms'),
     pairsOverRedis: pairs / of('redis', 'in64', 'pairsPerS'),
     pairsOverRedlock3: pairs / of('redlock-3', 'in64', 'pairsPerS'),
-    jain: of('lockmesh-3', 'contended', 'jain'),
-    maxOverMin: of('lockmesh-3', 'contended', 'maxOverMin'),
     cpuOverRedlock3: cpu / of('redlock-3', 'in64', 'cpuSPer10kPairs'),
     pairOverRedis:
       of('lockmesh-3', 'sequential', 'pairP50Ms') / of('redis', 'sequential', 'pairP50Ms'),

@@ -35,9 +35,6 @@ const contentionColumns: readonly Column[] = [
   ['grants/s', ({ grantsPerS }) => fixed(grantsPerS, 0)],
   ['gap p50', ({ handoffP50Ms }) => ms(handoffP50Ms)],
   ['p99', ({ handoffP99Ms }) => ms(handoffP99Ms)],
-  ['Jain', ({ jain }) => fixed(jain, 4)],
-  ['max/min', ({ maxOverMin }) => fixed(maxOverMin, 2)],
-  ['longest wait', ({ longestWaitMs }) => ms(longestWaitMs)],
 ];
 
 const tables: readonly Table[] = [

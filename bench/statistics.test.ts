@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { mediansOf } from './raw.ts';
-import { jainIndex, maxOverMin, median, quantile } from './statistics.ts';
+import { median, quantile } from './statistics.ts';
 
 describe('median', () => {
   test('is the middle value, regardless of input order', () => {
@@ -40,22 +40,5 @@ describe('quantile', () => {
 
   test('of an empty list is NaN', () => {
     expect(quantile(new Float64Array(), 0.5)).toBeNaN();
-  });
-});
-
-describe('fairness', () => {
-  test('is 1 when all shares are equal', () => {
-    expect(jainIndex([7, 7, 7])).toBe(1);
-    expect(maxOverMin([7, 7, 7])).toBe(1);
-  });
-
-  test('is 1/n when one of n contenders gets everything', () => {
-    expect(jainIndex([9, 0, 0, 0])).toBe(0.25);
-    expect(maxOverMin([9, 0, 0, 0])).toBe(Number.POSITIVE_INFINITY);
-  });
-
-  test('lies between these extremes when the shares are unequal', () => {
-    expect(jainIndex([1, 2, 3])).toBeCloseTo(36 / 42);
-    expect(maxOverMin([1, 2, 3])).toBe(3);
   });
 });
