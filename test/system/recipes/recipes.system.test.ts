@@ -32,6 +32,9 @@ import { underSystemd, withStaticRecords } from './systemd.ts';
 test('PM2 reloads its recipe in single-host mode', { tags: 'smoke' }, reloadInFolder);
 test('PM2 scales that recipe, and restarts killed instances', scaleInFolder);
 test('the recipes for umzug, tokens, tus, verrou and a move from Redis work', withLibraries);
+// Their connections time out if a different test blocks this process for 5 s.
+test('PostgreSQL rejects a stale holder, and outlasts a paused one', fenceInPostgres);
+test('the SQL for MySQL does the same on MariaDB', fenceInMariaDb);
 
 // These have tight limits too, but they need little CPU time.
 describe.concurrent('on a quiet machine,', () => {
@@ -78,8 +81,6 @@ describe.concurrent('jobs:', () => {
 
 describe.concurrent('services:', () => {
   test('the fixed voters of Compose survive a new secret and a lost disk', inTurn, withCompose);
-  test('PostgreSQL rejects a stale holder, and outlasts a paused one', inTurn, fenceInPostgres);
-  test('the SQL for MySQL does the same on MariaDB', inTurn, fenceInMariaDb);
   test('knex migrates after a crash only if its own lock is freed', inTurn, knexAfterCrash);
   test('promtool accepts the alert rules, and each rule passes its test', inTurn, withPromtool);
   test('Prometheus alerts while three peers have no quorum', inTurn, underPrometheus);
