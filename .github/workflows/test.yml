@@ -1,4 +1,4 @@
-# Runs the README's test command, and then npm run check on Linux, or else the portable tests.
+# Runs npm run check on Linux, and the quick and portable tests on Windows and macOS.
 # The full checks are in .ci/run, which needs root on Debian.
 name: Test
 
