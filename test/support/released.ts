@@ -4,12 +4,13 @@
  */
 
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { build as bundle } from 'rolldown';
 import { projectRoot } from './project-root.ts';
+import { removeAtExit } from './remove-at-exit.ts';
 
 export interface Release {
   readonly commit: string;
@@ -57,20 +58,9 @@ export async function run(
   }
 }
 
-const folders: string[] = [];
-
-/** @returns a new directory, which `removeFolders` removes, at the latest when the process exits */
+/** @returns a new directory, which is removed when the process exits */
 export function folderUntilExit(): string {
-  if (folders.length === 0) process.once('exit', removeFolders);
-  const folder = mkdtempSync(join(tmpdir(), 'lockmesh-released-'));
-  folders.push(folder);
-  return folder;
-}
-
-/** Vitest kills its workers, so they emit no `exit` event. A test file calls this in `afterAll`. */
-export function removeFolders(): void {
-  process.off('exit', removeFolders);
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
+  return removeAtExit(mkdtempSync(join(tmpdir(), 'lockmesh-released-')));
 }
 
 /** @returns a new directory with the files of the release */

@@ -5,17 +5,15 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { Peer, PeerOptions } from 'lockmesh';
 import type { Page } from 'playwright-core';
-import { afterAll, test, vi } from 'vitest';
+import { test, vi } from 'vitest';
 import { noRoomError } from '../../../src/peer/jobs/singletons/job-warnings.ts';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import { freePorts } from '../../support/free-ports.ts';
-import { build, folderUntilExit, lastRelease, removeFolders } from '../../support/released.ts';
+import { build, folderUntilExit, lastRelease } from '../../support/released.ts';
 import { type Site, secret } from '../../support/site.ts';
 
 // Each fleet has four processes with a short lease, and a browser.
 vi.setConfig({ maxConcurrency: 3 });
-
-afterAll(removeFolders);
 
 // It changes the time zone of this process.
 test('the dashboard shows warnings in its time zone, and each only once', () =>

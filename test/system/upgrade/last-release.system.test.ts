@@ -12,9 +12,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import ts from 'typescript';
-import { afterAll, beforeAll, test } from 'vitest';
+import { beforeAll, test } from 'vitest';
 import { projectRoot } from '../../support/project-root.ts';
-import { lastRelease, removeFolders, unpack } from '../../support/released.ts';
+import { lastRelease, unpack } from '../../support/released.ts';
 import { confirm, runTests, sourcesIn, useCurrentBuild, write } from './released-runner.ts';
 
 /** The release's tests that compile and run its code blocks and its examples. */
@@ -102,8 +102,6 @@ beforeAll(async () => {
   replaceSource(folder, lastRelease.commit);
   await useCurrentBuild(folder);
 });
-
-afterAll(removeFolders);
 
 test("the last release's programs compile and run", async () => {
   requireExampleTypes(folder);

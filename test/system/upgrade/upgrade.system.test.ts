@@ -4,14 +4,8 @@
  */
 
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, test } from 'vitest';
-import {
-  type BuiltRelease,
-  build,
-  lastRelease,
-  refusedRelease,
-  removeFolders,
-} from '../../support/released.ts';
+import { beforeAll, describe, test } from 'vitest';
+import { type BuiltRelease, build, lastRelease, refusedRelease } from '../../support/released.ts';
 import { isRoot } from '../../support/systems.ts';
 import { times } from '../processes/discovery/fleet.ts';
 import { requireProgressBeside } from '../processes/discovery/lasting-faults.ts';
@@ -53,8 +47,6 @@ beforeAll(async () => {
   last = await build(lastRelease);
   lastUrl = pathToFileURL(last.entry).href;
 });
-
-afterAll(removeFolders);
 
 // The short form of a round trip, which passes through the same mix of versions.
 test('a mesh survives the upgrade and rollback of half of its peers', {
