@@ -48,7 +48,7 @@ export const ofMachines: readonly Action[] = [
   },
 ];
 
-/** Chaos must cost a mesh its quorum, and must also hit the recovery. */
+/** Chaos must cost a mesh its quorum, move a vote, and hide a peer from one that has no quorum. */
 export const chaosGoals: Goals = [
   ['voter crashes', 'peer bootstraps'],
   ['closing voter loses its vote'],

@@ -129,7 +129,8 @@ export class DeployedRun extends JudgedRun {
     this.platformEffects = new PlatformEffects(sim, isKubernetes ? 6_000 : 3_000);
     this.platformEffects.discovery.faults = story.platformFaults ?? {};
     this.severity = story.severity ?? 'any';
-    this.witness = new Witness(sim, story.goals);
+    const cacheMs = story.discovery?.cache ?? (isKubernetes ? 0 : 30_000);
+    this.witness = new Witness(sim, story.goals, cacheMs);
   }
 
   get isOrderly(): boolean {

@@ -29,7 +29,7 @@ test('a story that reaches its goal passes without further seeds', () => {
 
 test('a story whose fault hits the wrong peer fails, although all its runs pass', () => {
   const { status, stdout } = campaign(`story.play = (run) => run.crash(run.pick('member'));`);
-  expect(stdout).toContain('seeds: 40 passed, 0 failed');
+  expect(stdout).toContain('seeds: 28 passed, 0 failed');
   expect(stdout).toContain(
     `${title} misses its goal "only voter crashes, then survivor bootstraps"`,
   );

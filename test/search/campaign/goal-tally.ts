@@ -2,8 +2,8 @@
 
 import { ofDiscovery, parseRun, runsOf } from './stories.ts';
 
-/** A story fails if it misses a goal with this many seeds. */
-const triesMax = 40;
+/** A story fails if it misses a goal with this many seeds. One with a `share` above 1 gets more. */
+const triesMax = { usual: 28, largeShare: 40 };
 
 export class GoalTally {
   /** For each story, the `progress` of each of its runs, by the run's name. */
@@ -20,7 +20,8 @@ export class GoalTally {
 
   /** Yields further runs of a story, as long as it misses a goal. */
   *retries(title: string): Generator<string> {
-    for (const name of runsOf(new Map([[title, { share: 1 }]]), '', triesMax)) {
+    const tries = (ofDiscovery.get(title)?.share ?? 1) > 1 ? triesMax.largeShare : triesMax.usual;
+    for (const name of runsOf(new Map([[title, { share: 1 }]]), '', tries)) {
       if (this.missed(title).length === 0) return;
       if (!this.#stories.get(title)?.has(name)) yield name;
     }

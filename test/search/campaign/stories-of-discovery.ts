@@ -4,6 +4,7 @@
  */
 
 import { type SimNode, type SimPeerOptions, swarm } from '../../../src/sim/index.ts';
+import { hostOfNode } from '../../../src/sim/scenario/sim-node.ts';
 import { chaos, chaosGoals, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { jobsAfterPause, jobsInDeploys, jobsWithoutVoter } from './deployed-jobs.ts';
 import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
@@ -53,6 +54,10 @@ async function replaceVoter(run: DeployedRun, zone: number, lag?: number): Promi
   const next = run.add(zone, { boot: 250, lag });
   await run.until(() => isReady(next), 60);
   await run.deployment.remove(old.id);
+}
+
+function ipOf(node: SimNode): string | undefined {
+  return hostOfNode.get(node)?.instance?.ip;
 }
 
 function hideTwoVoters(refuses: boolean, seconds: number): Play {
@@ -264,10 +269,11 @@ const plots = {
     severity: 'minor',
     warm: [1],
     async play(run) {
+      const oldIp = ipOf(run.pick('voter'));
       await replaceVoter(run, 2);
       await run.pass(2);
       run.deployment.isolate('zone-1', { for: 60_000 });
-      run.add(1, { boot: 250 });
+      reach(run.sim, 'an address was reused', ipOf(run.add(1, { boot: 250 })) === oldIp);
     },
   },
   // Behind a partition, the vote moves to an instance that is not listed yet.
@@ -476,7 +482,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = withG
   'slow-member': [['a voter overtook a slow member']],
   'dns-frozen': [['unlisted newcomer waits (not-listed)', 'voter gets a lock']],
   'address-reused': [
-    ['only voter loses its vote', 'cut-off newcomer gets a list', 'cut-off voter ignores a query'],
+    ['an address was reused', 'cut-off newcomer gets a list', 'cut-off voter ignores a query'],
   ],
   'listed-late': [['cut-off member loses its quorum', 'unlisted peer gains a vote']],
   'holder-unlisted': [
@@ -484,7 +490,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = withG
   ],
   'voter-unlisted': [['newcomer starts', 'unlisted voter gets a list', 'newcomer joins']],
   'wakes-unlisted': [['paused voter runs during a bootstrap', 'unlisted voter resigns (pause)']],
-  'eight-records': [['unlisted newcomer gets a list', 'newcomer bootstraps', 'mesh size is 30']],
+  'eight-records': [['newcomer bootstraps', 'mesh size is 30', 'unlisted voter gets a list']],
   'cluster-ip': [['unlisted newcomer waits (not-listed)']],
   'firewall-rejects': [['firewalled peer refuses a query', 'peer waits (refusing-addresses)']],
   chaos: chaosGoals,
@@ -494,7 +500,7 @@ export const storiesOfDiscovery: Readonly<Record<string, DeployedStory>> = withG
     ['voter pauses'],
   ],
   'chaos-cache-per-zone': chaosGoals,
-  'chaos-listed-late': [...chaosGoals, ['unlisted newcomer joins']],
+  'chaos-listed-late': [...chaosGoals, ['overdue peer gets a list']],
   'chaos-no-cache': chaosGoals,
   'eight-records-cut': [['cut-off member loses its quorum', 'hidden voter gets a lock']],
   'partition-refuses': [['firewalled voter runs during a bootstrap', 'peer warns (two-meshes)']],

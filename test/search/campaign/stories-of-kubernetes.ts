@@ -6,6 +6,7 @@ import type { SimPod } from '../../../src/sim/world/pods.ts';
 import { chaos, chaosGoals, drainOf, ofMachines, ofPlatforms, orderlyChaos } from './chaos.ts';
 import { type DeployedRun, type DeployedStory, isReady, type Plot } from './deployed-run.ts';
 import { partition } from './firewall.ts';
+import { reach } from './job-terms.ts';
 import {
   confirm,
   cut,
@@ -124,7 +125,7 @@ async function youngVoterEnds(run: DeployedRun): Promise<void> {
 /** The vote moves to a new pod while a bootstrapping peer gets no list. */
 async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
   const [old, founder] = [run.pick('voter'), startFirstInLine(run, 2)];
-  const reach = cut(run, founder, [old]);
+  const heal = cut(run, founder, [old]);
   await run.pass(0.2, 3);
   const ms = run.sim.random.pick([1_900, 2_900, 7_000, 9_000, 15_000]);
   if (run.sim.random.chance(0.5)) founder.pause(ms);
@@ -133,7 +134,7 @@ async function voteMovesWhileBlind(run: DeployedRun): Promise<void> {
   cut(run, founder, [next]);
   await run.until(() => hasQuorum(next), 10);
   await old.stop();
-  reach();
+  heal();
   await run.pass(1);
   run.deployment.kill(old.id);
   await run.pass(35);
@@ -239,6 +240,7 @@ async function successorCountsAsStopped(run: DeployedRun, late: number): Promise
   delayStatuses(next, late, 55);
   await reboot(run, next);
   await run.until(() => isReady(next), 10);
+  reach(run.sim, 'a status was late', podOf(next).shown.container === 'new');
   const refuses = run.sim.random.chance(0.5);
   run.deployment.isolate([next.id], { from: 'zone-5', refuses });
   await remove(run, old);
@@ -257,7 +259,9 @@ async function restartBehindFirewall(run: DeployedRun, late: number): Promise<vo
   deployment.isolate([voter.id], { refuses: true });
   delayStatuses(voter, 0, late);
   await Promise.all(deployment.instances.map((node) => reboot(run, node)));
-  await run.pass(late + 20);
+  await run.pass(10);
+  reach(run.sim, 'a status was late', podOf(voter).shown.container === 'stopped');
+  await run.pass(late + 10);
   run.sim.heal();
 }
 
@@ -311,7 +315,10 @@ async function majorityRestartsBehindFirewall(run: DeployedRun): Promise<void> {
 
 /** Containers restart faster than their statuses arrive, beside partitions and rollouts. */
 function chaosOfRestarts(run: DeployedRun): Promise<void> {
-  const restart = (_: DeployedRun, node: SimNode): void => run.crash(node, run.ms(1, 2));
+  const restart = (_: DeployedRun, node: SimNode): void => {
+    run.crash(node, run.ms(1, 2));
+    reach(run.sim, 'a container was restarted at once', true);
+  };
   return chaos(run, [...ofPlatforms, restart, restart, restart, restart], [1, 3, 10, 20]);
 }
 
@@ -394,7 +401,7 @@ const plots = {
   },
 } satisfies Record<string, Plot>;
 
-const lateRollout: Goal = ['unlisted newcomer joins', 'terminating voter loses its vote'];
+const lateRollout: Goal = ['overdue peer gets a list', 'terminating voter loses its vote'];
 const stoppedSuccessor: Goal = ['only voter closes', 'stopped peer runs during a bootstrap'];
 const firewalledRestart: Goal = ['only voter crashes', 'restarted newcomer refuses a query'];
 
@@ -440,9 +447,9 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = with
     ['only voter crashes', 'stopped voter ignores a query', 'survivor bootstraps'],
   ],
   'kubernetes-status-start-is-late': [stoppedSuccessor],
-  'kubernetes-status-end-is-late': [stoppedSuccessor],
+  'kubernetes-status-end-is-late': [['a status was late', ...stoppedSuccessor]],
   'kubernetes-firewall-both-restart': [firewalledRestart],
-  'kubernetes-firewall-late-restart': [firewalledRestart, ['stopped newcomer gets a list']],
+  'kubernetes-firewall-late-restart': [firewalledRestart, ['a status was late']],
   'kubernetes-firewall-after-restarts': [
     [
       'restarted peer gains a vote',
@@ -460,8 +467,11 @@ export const storiesOfKubernetes: Readonly<Record<string, DeployedStory>> = with
     ['firewalled peer refuses a query', 'peer waits (refusing-addresses)'],
   ],
   'kubernetes-chaos': chaosGoals,
-  'kubernetes-chaos-listed-late': [...chaosGoals, ['unlisted newcomer joins']],
-  'kubernetes-chaos-of-restarts': [...chaosGoals, ['stopped newcomer gets a list']],
+  'kubernetes-chaos-listed-late': [...chaosGoals, ['overdue peer gets a list']],
+  'kubernetes-chaos-of-restarts': [
+    ...chaosGoals,
+    ['a container was restarted at once', 'stopped newcomer gets a list'],
+  ],
   'kubernetes-chaos-in-order': [[...rollout, ...rollout, ...rollout]],
   'kubernetes-platform-faults': [...chaosGoals, ['peer warns (port-in-use)']],
   'kubernetes-platform-faults-in-order': [['peer warns (port-in-use)', ...rollout, ...rollout]],

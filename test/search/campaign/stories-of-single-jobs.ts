@@ -61,13 +61,12 @@ const plots = {
     async play(run) {
       let starts = 0;
       const work = (): void => {
-        reach(run.sim, 'a manual rerun failed', starts > 0);
         if (++starts > 1) throw new Error('The rerun fails');
       };
       await run.sim.random.pick(run.deployment.instances).run(async ({ peer, sleep }) => {
         const job = peer.schedule('bill', once, work, { catchUp: once, retries: 3 });
         await sleep(1_000);
-        await job.run().catch(() => {});
+        await job.run().catch(() => reach(run.sim, 'a manual rerun failed', starts > 1));
         await sleep(10_000);
         await job.stop();
       });

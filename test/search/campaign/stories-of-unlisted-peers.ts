@@ -142,6 +142,7 @@ async function reuseIpOfDeadPod(run: DeployedRun, hasBoundToken: boolean): Promi
   deployment.kill(dead.id, { lag: neverMs, network: 'silent' });
   await run.pass(2, 5);
   const worker = startBeside(run, dead, 'ip');
+  confirm(run, () => instanceOf(worker).ip === instanceOf(dead).ip);
   setLabel(podOf(worker), false);
   if (!hasBoundToken) unbindToken(podOf(worker));
   // After 60 s, a peer accepts any "running" status (rule 13.19).
@@ -472,8 +473,8 @@ const plots = {
 const resignation: Goal = ['hidden voter resigns (unlisted)', 'newcomer bootstraps'];
 const batchProgram: Goal = ['unlisted holder gains a vote', ...resignation];
 const relabeling: Goal = ['unlisted voter loses its vote', 'terminating voter loses its vote'];
-const unlistedMember: Goal = ['unlisted member gets a lock', 'terminating voter loses its vote'];
-const readyOnlyDns: Goal = ['unlisted newcomer joins', 'closing voter loses its vote'];
+const unlistedMember: Goal = ['unlabeled member gets a lock', 'terminating voter loses its vote'];
+const readyOnlyDns: Goal = ['overdue peer gets a lock', 'closing voter loses its vote'];
 
 export const storiesOfUnlistedPeers: Readonly<Record<string, DeployedStory>> = withGoals(plots, {
   'unlisted-policy-drops': [resignation],

@@ -20,7 +20,7 @@ export function unbindToken(pod: SimPod): void {
   pod.identityOf = (...args) => ({ ...identityOf(...args), podName: undefined });
 }
 
-function isSelected({ hasLabel = true }: LabeledPod): boolean {
+export function isSelected({ hasLabel = true }: LabeledPod): boolean {
   return hasLabel;
 }
 

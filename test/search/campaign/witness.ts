@@ -21,6 +21,7 @@ import type { MeshModel } from '../../support/mesh-model/mesh-model.ts';
 import { modelOf } from '../../support/rule-checks/run-checks.ts';
 import type { JobGoal } from './job-terms.ts';
 import type { Action, Goals, MeshEvent } from './story-goals.ts';
+import { isSelected } from './unlisted-pods.ts';
 
 export type Role =
   | 'peer'
@@ -49,14 +50,18 @@ export type Condition =
   | 'paused'
   | 'closing'
   | 'dead'
+  // These three hold for both ends of the affected link.
   | 'slow'
   | 'cut-off'
   | 'firewalled'
   // The latest list that any peer has received omits it.
   | 'unlisted'
+  // No list has had it yet, although the default lag and the cache's lifetime have passed.
+  | 'overdue'
   // Both unlisted and cut off.
   | 'hidden'
-  // These two are what the Kubernetes API shows.
+  // These three are what the Kubernetes API shows.
+  | 'unlabeled'
   | 'terminating'
   | 'stopped';
 
@@ -80,6 +85,8 @@ const queryActions = {
   refuses: 'refuses a query',
   silent: 'ignores a query',
 } as const;
+
+const defaultLagMs = 2_000;
 
 const witnesses = new WeakMap<object, Witness>();
 
@@ -111,16 +118,20 @@ export class Witness {
   readonly #byProcess = new Map<Host['process'], Subject>();
   readonly #byId = new Map<string, Subject>();
   readonly #running = new Set<Subject>();
-  readonly #hosts = new Set<Host>();
+  /** When each machine was first seen. */
+  readonly #hosts = new Map<Host, number>();
   /** The latest state of each mesh, by its origin. */
   readonly #meshes = new Map<number | null, KnownState>();
   /** The names that were locked by a process when it crashed, and have not been granted since. */
   readonly #orphaned = new Set<string>();
+  readonly #listedWithinMs: number;
+  readonly #everListed = new Set<Host | undefined>();
   #listed = new Set<Host | undefined>();
   #size = 0;
 
-  constructor(sim: Sim, goals: Goals) {
+  constructor(sim: Sim, goals: Goals, cacheMs: number) {
     const model = modelOf(sim);
+    this.#listedWithinMs = defaultLagMs + cacheMs;
     this.#goals = goals;
     this.#world = model.world;
     this.progress = goals.map(() => 0);
@@ -176,6 +187,7 @@ export class Witness {
     if (input.type === 'list-failed') this.#see(subject, 'gets no list');
     if (input.type === 'listed') {
       this.#listed = new Set(input.list.map((address) => this.#hostAt(address)));
+      for (const host of this.#listed) this.#everListed.add(host);
       this.#see(subject, 'gets a list');
     }
     if (input.type !== 'result' || subject.own?.hasQuorum) return;
@@ -305,7 +317,7 @@ export class Witness {
 
   #watchHost(host: Host): void {
     const { onAttempt, onWarning } = host;
-    this.#hosts.add(host);
+    this.#hosts.set(host, this.#world.nowMs);
     host.onWarning = (warning) => {
       this.#see(this.#subjectAt(host), `warns (${warning.type})`);
       onWarning(warning);
@@ -342,6 +354,7 @@ export class Witness {
     const links = process.isAlive ? this.#linksOf(host) : [];
     const isCutOff = links.some((link) => link.isHeld || link.refusesDials || link.tap !== null);
     const pod = host.instance?.pod?.shown;
+    const ageMs = this.#world.nowMs - (this.#hosts.get(host) ?? 0);
     return {
       peer: true,
       voter: isIn(mesh?.configuration),
@@ -364,7 +377,9 @@ export class Witness {
       'cut-off': isCutOff,
       firewalled: links.some(({ refusesDials }) => refusesDials),
       unlisted: !this.#listed.has(host),
+      overdue: ageMs > this.#listedWithinMs && !this.#everListed.has(host),
       hidden: isCutOff && !this.#listed.has(host),
+      unlabeled: pod !== undefined && !isSelected(pod),
       terminating: pod?.deletedAt !== undefined,
       stopped: pod?.container === 'stopped',
     };
