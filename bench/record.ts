@@ -5,7 +5,7 @@
 
 const recordBytes = 64;
 
-/** What a record asks for, or tells. */
+/** What a record asks for. */
 export const asks = 1;
 export const releases = 2;
 

@@ -68,7 +68,7 @@ export function summarizeRounds(
   };
 }
 
-/** A cost can be negative after a subtraction on a busy machine. It then has no ratio. */
+/** Returns `null` if a measurement is missing. */
 export function ratio(of = 0, to = 0): number | null {
   return of > 0 && to > 0 ? of / to : null;
 }

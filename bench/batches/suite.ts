@@ -11,17 +11,17 @@ import { aligned, fixed } from '../text.ts';
 import { measureBatch } from './measure.ts';
 import type { BatchMeasure } from './names.ts';
 
-interface Setting extends Pick<Scenario, 'busyMs' | 'layout' | 'roundTripMs'> {
-  /** The highest accepted ratio to the last release. */
-  readonly ratioMax: number;
-}
+type Setting = Pick<Scenario, 'busyMs' | 'layout' | 'roundTripMs'>;
 
 const settings: Readonly<Record<BatchMeasure, Setting>> = {
-  idle: { layout: 'single-host', busyMs: 0, roundTripMs: 0, ratioMax: 1.1 },
-  busy: { layout: 'single-host', busyMs: 50, roundTripMs: 0, ratioMax: 1.1 },
-  link25: { layout: 'members', busyMs: 0, roundTripMs: 25, ratioMax: 1.5 },
-  link120: { layout: 'members', busyMs: 0, roundTripMs: 120, ratioMax: 5 },
+  idle: { layout: 'single-host', busyMs: 0, roundTripMs: 0 },
+  busy: { layout: 'single-host', busyMs: 50, roundTripMs: 0 },
+  link25: { layout: 'members', busyMs: 0, roundTripMs: 25 },
+  link120: { layout: 'members', busyMs: 0, roundTripMs: 120 },
 };
+
+/** The highest accepted ratio to the last release. */
+const ratioMax = 1.1;
 
 type Side = 'released' | 'today';
 
@@ -34,11 +34,11 @@ export async function runBatches(
     today: await bundlePeer(projectRoot()),
   };
   const batches = measures.flatMap((measure) => {
-    const { ratioMax, ...setting } = settings[measure];
+    const setting = settings[measure];
     return (['schedule', 'singleton'] as const).flatMap((kind) => {
       return (quick ? [50] : [50, 2_000]).map((jobs) => {
         const scenario: Scenario = { ...setting, kind, jobs, workers: 1, workMs: 0, fault: null };
-        return { name: `${measure}.${kind}.${jobs}`, measure, ratioMax, scenario };
+        return { name: `${measure}.${kind}.${jobs}`, measure, scenario };
       });
     });
   });
@@ -70,7 +70,7 @@ export async function runBatches(
 
   const medians = mediansOf(samples);
   const figures: Record<string, number | null> = {};
-  const rows = batches.map(({ name, ratioMax }) => {
+  const rows = batches.map(({ name }) => {
     const todayMs = medians[`${name}.today.batchMs`];
     const releasedMs = medians[`${name}.released.batchMs`];
     const found = ratio(todayMs, releasedMs);

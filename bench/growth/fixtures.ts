@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { execFile, type PromiseWithChild } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Lock, Peer, PeerOptions } from 'lockmesh';
+import type { Lock, Peer, PeerOptions, Schedule } from 'lockmesh';
 import type { Observer } from 'lockmesh/observer';
 import type { HistoryOperation, SimOptions, SimReport, Trace } from 'lockmesh/sim';
 import type { Registry } from 'prom-client';
@@ -84,12 +84,36 @@ export async function held(context: Context): Promise<Mesh & { readonly locks: L
   return { ...given, locks: await Promise.all(given.names.map((it) => given.peer.acquire(it))) };
 }
 
-/** The first peer has a schedule for each name, and has run it once. */
+/** The first peer has a schedule for each name. `ran` collects the names that have run. */
+export function scheduled(given: Mesh): Mesh & { schedules: Schedule[]; ran: Set<string> } {
+  const ran = new Set<string>();
+  const schedules = given.names.map((name) => {
+    return given.peer.schedule(name, '0 0 1 1 *', () => void ran.add(name));
+  });
+  return { ...given, ran, schedules };
+}
+
+/** Like `scheduled`, but each schedule has run once. */
 export async function jobs(context: Context): Promise<Mesh> {
-  const given = await mesh(context);
-  const schedules = given.names.map((name) => given.peer.schedule(name, '0 0 1 1 *', () => {}));
-  await Promise.all(schedules.map((schedule) => schedule.run()));
+  const given = scheduled(await mesh(context));
+  await Promise.all(given.schedules.map((schedule) => schedule.run()));
   return given;
+}
+
+/** `probe` returns the status code of `/readyz`. */
+export function probed(given: Mesh): Mesh & { probe(): number } {
+  const handle = given.load('lockmesh/health').healthHandler(given.peer);
+  const probe = (): number => {
+    let status = 0;
+    const writeHead = (code: number): void => {
+      status = code;
+    };
+    // A real response would cost more than the handler.
+    const response: unknown = { writeHead, end: () => {} };
+    handle({ method: 'GET', url: '/readyz' }, response as ServerResponse);
+    return status;
+  };
+  return { ...given, probe };
 }
 
 export async function observed(given: Mesh): Promise<Mesh & { readonly observer: Observer }> {

@@ -30,7 +30,7 @@ async function measure(name: string, size: number, directory: string): Promise<n
   return (await cpuMsOnceIdle()) - beforeMs;
 }
 
-/** Messages and disk writes can follow a call that has already resolved. They count as its work. */
+/** Messages and disk writes that follow a resolved call within 20 ms count as its work. */
 async function cpuMsOnceIdle(): Promise<number> {
   for (;;) {
     const beforeMs = cpuMs();

@@ -1,8 +1,6 @@
-/** The rows of the `growth` suite: one for each public call, CLI command and scrape. */
+/** The rows of the `growth` suite, which time the public calls, CLI commands and scrapes. */
 
 import { once } from 'node:events';
-import { IncomingMessage, ServerResponse } from 'node:http';
-import { Socket } from 'node:net';
 import type { LeaderTerm, Lock, Peer } from 'lockmesh';
 import { until } from '../../test/support/until.ts';
 import { fixed } from '../text.ts';
@@ -103,6 +101,10 @@ export const rows: Readonly<Record<string, Row>> = {
   tryAcquireAny: calls(free, (peer, name) => peer.tryAcquireAny([name, `${name}b`]).then(release)),
   withLock: calls(free, (peer, name) => peer.withLock(name, isHeld)),
   'withLock-contended': calls(free, (peer) => peer.withLock('one', isHeld)),
+  'withLock-across-peers': row(free, async ({ names, peers }) => {
+    const turns = names.map((_, at) => peers[at % peers.length]?.withLock('one', isHeld));
+    return (await Promise.all(turns)).every(Boolean);
+  }),
   'withLock-9-voters': calls(nineVoters(9), (peer, name) => peer.withLock(name, isHeld)),
   'withLock-3-replicas': calls(nineVoters(3), (peer, name) => peer.withLock(name, isHeld)),
   'lock.downgrade': row(held, async ({ locks }) => {
@@ -123,11 +125,7 @@ export const rows: Readonly<Record<string, Row>> = {
   }),
   status: row({ ...held, repeat: 5_000 }, ({ peer, size }) => peer.status().held === size),
   health: row({ ...held, repeat: 50_000 }, ({ peer }) => peer.health().ready),
-  healthHandler: row({ ...held, repeat: 1_000 }, ({ load, peer }) => {
-    const response = new ServerResponse(new IncomingMessage(new Socket()));
-    load('lockmesh/health').healthHandler(peer)({ method: 'GET', url: '/readyz' }, response);
-    return response.writableEnded && response.statusCode === 200;
-  }),
+  healthHandler: row(plus(held, given.probed, 20_000), ({ probe }) => probe() === 200),
   elect: calls({ ...free, size: 200 }, async (peer, name) => {
     const election = peer.elect(name);
     const wasLeader = await election.run(() => election.isLeader);
@@ -136,6 +134,10 @@ export const rows: Readonly<Record<string, Row>> = {
   }),
   schedule: runs((peer, name, work) => {
     return peer.schedule(name, daily, work, { catchUp: 86_400_000 });
+  }),
+  'schedule.run': row(plus({ ...jobs, start: given.mesh }, given.scheduled, 1), async (it) => {
+    await Promise.all(it.schedules.map((schedule) => schedule.run()));
+    return it.ran.size === it.size;
   }),
   'singleton-fire': runs((peer, name, work) => {
     return peer.singleton(name, work, { per: 'fire', remember: 3_600_000 })('id');

@@ -1,6 +1,6 @@
 /**
  * A discovery source detects that other instances may see a different address list. For namespaces,
- * see `--suite set-ups`.
+ * see test/system/processes/discovery/set-ups.system.test.ts.
  */
 
 import fs, { chmodSync, rmSync, symlinkSync } from 'node:fs';
