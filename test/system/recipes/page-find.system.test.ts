@@ -132,8 +132,11 @@ async function withKeys(page: Page, site: Site): Promise<void> {
   await open(page, site, a);
   await see(page, 'Jobs', 'digest');
   await page.evaluate('scrollTo(0, 1_200)');
-  await page.keyboard.press('ArrowDown');
-  while ((await page.evaluate<number>('scrollY')) === 1_200) await page.waitForResponse(/\?data/);
+  // On a busy machine, the browser does not scroll for every key.
+  for (let left = 10; left > 0 && (await page.evaluate<number>('scrollY')) === 1_200; left--) {
+    await page.keyboard.press('ArrowDown');
+    await page.waitForResponse(/\?data/);
+  }
   assert.ok((await page.evaluate<number>('scrollY')) > 1_200);
 
   await page.keyboard.press('/');
