@@ -1,5 +1,5 @@
 /**
- * Builds the warnings about protections that need the discovery directory. A disk fault never stops
+ * Builds the warnings about protections that need a directory. A disk fault never stops
  * a lock, so only these warnings show that a protection is off.
  */
 
