@@ -4,7 +4,7 @@
  */
 
 import { loadDefaultLogger } from './events/log.ts';
-import { loadCroner } from './jobs/schedules/timetable.ts';
+import { loadCroner } from './jobs/timetables/timetable.ts';
 import { importPage, importService } from './lazy-tools.ts';
 import type { PeerParts } from './peer-parts.ts';
 import { nodeTimers } from './runtime/node-timers.ts';

@@ -10,7 +10,7 @@ import {
   type Shape,
 } from '../../peer/codec/shapes.ts';
 import { listedName } from '../../peer/jobs/records/record-names.ts';
-import type { Span } from '../../peer/jobs/schedules/timetable.ts';
+import type { Span } from '../../peer/jobs/timetables/timetable.ts';
 import type { PeerParts } from '../../peer/peer-parts.ts';
 import type { Selection } from './queries.ts';
 import type { PlannedJob } from './report.ts';

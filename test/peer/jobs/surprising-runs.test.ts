@@ -1,7 +1,7 @@
 /** Jobs that are copied from the manual or from other schedulers run as expected, or warn. */
 
 import { expect, test } from 'vitest';
-import { timetableOf } from '../../../src/peer/jobs/schedules/timetable.ts';
+import { timetableOf } from '../../../src/peer/jobs/timetables/timetable.ts';
 import { jobIn } from '../../support/machine/job-service.ts';
 import { meshOfThree, onePeer } from '../../support/world.ts';
 import { fail, hour, scheduleOn } from './schedule-on.ts';

@@ -1,7 +1,7 @@
 /** The due times of a schedule, including when daylight saving time starts or ends. */
 
 import { describe, expect, test } from 'vitest';
-import { timetableOf } from '../../../src/peer/jobs/schedules/timetable.ts';
+import { timetableOf } from '../../../src/peer/jobs/timetables/timetable.ts';
 
 function dueTimes(when: string | number, zone: string | undefined, from: string, count: number) {
   let time = Date.parse(from);
