@@ -46,10 +46,7 @@ export class Interruptions {
     this.#lastReading = time;
     const ms = Math.max(jumpMs, pauseMs);
     const notedMs = Math.min(stallMs, this.#mesh.options.leaseMs / 2);
-    if (ms < Math.min(notedMs, this.#journal.pauses.checkEveryMs)) return;
     if (pauseMs >= notedMs) this.#journal.noteStall(pauseMs);
-    // Count all the elapsed time, because the pause may have begun right after the last step.
-    this.#journal.pauses.add(time.now, jumpMs > pauseMs ? jumpMs : elapsedMs);
     if (ms < this.#mesh.options.leaseMs / 2) return;
     this.#latestInterruption = { kind: jumpMs > pauseMs ? 'jump' : 'pause', ms, at: time.now };
   }

@@ -39,7 +39,7 @@ export interface JobHealth {
 
 export interface LastRun {
   readonly peer: string;
-  /** The due time or the truncated string ID; `null` for an untimed occurrence. */
+  /** The due time or the truncated string ID; `null` for a worker, or a run of 0.9.0. */
   readonly fire: number | string | null;
   /** Start time, on the wall clock of `peer`. */
   readonly startedAt: number;

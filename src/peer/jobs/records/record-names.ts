@@ -9,8 +9,7 @@ import { nameBytesMax } from '../../../protocol/model/resources.ts';
  * - `last`: a job's last run (rule 15.7).
  * - `next`: the due time of a schedule that has never run (rule 15.29), and the lock of a new
  *   schedule's startup check (rule 15.34).
- * - `run`: the lock that a peer holds while it runs untimed occurrences, or one string ID
- *   (rule 15.2). This kind is also used for the lock of a single run with `maxHold`.
+ * - `run`: the lock of a run whose lock name is ambiguous (rule 15.2).
  * - `running`: the job-wide lock of a job with `overlap: false`.
  * - `once`: the result and the lock of `runOnce`.
  */

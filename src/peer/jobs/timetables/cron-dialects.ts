@@ -10,8 +10,6 @@ export interface CronExpression {
   readonly sunday: 0 | 1;
 }
 
-const operation = 'schedule';
-
 /** Excludes dates and years. croner accepts both, but such a schedule would end. */
 const cronShape = /^(@\w+|[^\s:]+(\s+[^\s:]+){4,5})$/;
 
@@ -38,7 +36,7 @@ const fullName = new RegExp([...weekdays, ...months].join('|'), 'gi');
  *
  * @throws `TypeError` if `when` has no supported form
  */
-export function expressionOf(when: unknown): CronExpression {
+export function expressionOf(when: unknown, operation: string): CronExpression {
   const pattern =
     typeof when === 'string' ? when.trim().replace(fullName, (name) => name.slice(0, 3)) : '';
   if (/^(CRON_)?TZ=/i.test(pattern)) {
@@ -50,7 +48,7 @@ export function expressionOf(when: unknown): CronExpression {
   if (pattern.startsWith('cron('))
     throwInvalid(operation, 'an AWS expression must not be wrapped in cron(...)', when);
   const fields = pattern.split(/\s+/);
-  if (hasYear(fields)) return withoutYear(fields);
+  if (hasYear(fields)) return withoutYear(fields, operation);
   if (!cronShape.test(pattern)) {
     throw new TypeError(
       `Cannot ${operation}: ${describeValue(when)} is not a valid schedule. Use a cron ` +
@@ -71,7 +69,7 @@ function hasYear(fields: readonly string[]): boolean {
   return fields.at(-4) === '?' || fields.at(-2) === '?';
 }
 
-function withoutYear(fields: readonly string[]): CronExpression {
+function withoutYear(fields: readonly string[], operation: string): CronExpression {
   const [weekday = '', year] = fields.slice(-2);
   const reject = (rule: string): never => {
     const format =
@@ -111,6 +109,6 @@ export function dayAmbiguityOf({ pattern, sunday }: CronExpression): string | nu
   return (
     'Schedulers disagree on whether the day of the month and the weekday must both match. ' +
     `Write ${form(day, `+${weekday}`)} to require both, as in node-cron. To accept either, use ` +
-    `two schedules, ${form(day, '*')} and ${form('*', weekday)}, which can run on the same day`
+    `two jobs, ${form(day, '*')} and ${form('*', weekday)}, which can run on the same day`
   );
 }

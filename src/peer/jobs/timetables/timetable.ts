@@ -1,7 +1,8 @@
-/** Computes a schedule's due times, without reading a clock. Only this file imports croner. */
+/** Computes a job's due times, without reading a clock. Only this file imports croner. */
 
 import { createRequire } from 'node:module';
 import type * as Croner from 'croner';
+import { Table } from '../../../protocol/collections/table.ts';
 import { messageOf } from '../../api/thrown-values.ts';
 import { describeValue } from '../../api/words.ts';
 import { throwInvalid } from '../../options/checks.ts';
@@ -19,7 +20,10 @@ export interface Span {
 
 export type Timetable = (time: number) => Span;
 
-const operation = 'schedule';
+/** What computes the due times: a schedule itself, or the external scheduler of a singleton. */
+export type Operation = 'schedule' | 'create a singleton';
+
+const timetablesMax = 1_000;
 
 /** Minimum interval. A smaller number is probably meant as seconds. */
 const intervalMsMin = 100;
@@ -33,17 +37,36 @@ const intervalMsMax = 1e12;
  */
 const ambiguousZone = /^(?!GMT|UCT|[CEMW]ET|[CE]AT|[HJ]ST)[a-z]{2}T$/i;
 
+type TimetableOf = (when: unknown, timezone: unknown, now: number) => Timetable;
+
+/** Returns a `timetableOf` whose jobs share timetables, because croner takes longer than a run. */
+export function sharedTimetables(operation: Operation): TimetableOf {
+  const known = new Table<string, Timetable>();
+  return (when, timezone, now) => {
+    const make = (): Timetable => timetableOf({ operation, timezone, when }, now);
+    if (typeof when !== 'string' || typeof (timezone ?? '') !== 'string') return make();
+    const key = JSON.stringify({ when, timezone });
+    const timetable = known.delete(key) ?? make();
+    known.set(key, timetable);
+    known.keepNewest(timetablesMax);
+    return timetable;
+  };
+}
+
 /** @throws `TypeError` for an invalid `when` or `timezone` */
-export function timetableOf(when: unknown, timezone: unknown, now: number): Timetable {
-  if (typeof when === 'number') return intervalTable(when, timezone);
-  const expression = expressionOf(when);
-  const timetable = cronTable(splitWrappingRanges(expression), zoneOf(timezone));
+function timetableOf(
+  { operation, timezone, when }: { operation: Operation; timezone: unknown; when: unknown },
+  now: number,
+): Timetable {
+  if (typeof when === 'number') return intervalTable(when, timezone, operation);
+  const expression = expressionOf(when, operation);
+  const tableOf = operation === 'schedule' ? cronTable : tableWithSkippedHour;
+  const timetable = tableOf(splitWrappingRanges(expression), zoneOf(timezone, operation));
   try {
     timetable(now);
   } catch (cause) {
-    throw new TypeError(`Cannot ${operation} ${describeValue(when)}: ${messageOf(cause)}`, {
-      cause,
-    });
+    const what = `${operation === 'schedule' ? '' : 'per '}${describeValue(when)}`;
+    throw new TypeError(`Cannot ${operation} ${what}: ${messageOf(cause)}`, { cause });
   }
   // A warning would not stop the job from running at times that its author did not mean.
   const reasons = [hourAmbiguityOf(expression), dayAmbiguityOf(expression)].filter(Boolean);
@@ -53,7 +76,7 @@ export function timetableOf(when: unknown, timezone: unknown, now: number): Time
   );
 }
 
-function intervalTable(ms: number, timezone: unknown): Timetable {
+function intervalTable(ms: number, timezone: unknown, operation: Operation): Timetable {
   if (!Number.isInteger(ms) || ms < intervalMsMin || ms > intervalMsMax) {
     throwInvalid(
       operation,
@@ -73,9 +96,10 @@ function intervalTable(ms: number, timezone: unknown): Timetable {
   };
 }
 
-function zoneOf(timeZone: unknown): Croner.CronOptions {
-  // Use an offset for UTC, so that the process does not have to load the time zone data.
-  if (timeZone === undefined) return { utcOffset: 0 };
+function zoneOf(timeZone: unknown, operation: Operation): Croner.CronOptions {
+  // Use an offset for UTC, so that the process does not have to load the time zone data. External
+  // schedulers default to the host's time zone, as croner does.
+  if (timeZone === undefined) return operation === 'schedule' ? { utcOffset: 0 } : {};
   const rule = `the "timezone" option must be an IANA time zone name such as 'Europe/Berlin'`;
   if (typeof timeZone !== 'string') return throwInvalid(operation, rule, timeZone);
   const resolved = resolveZone(timeZone) ?? throwInvalid(operation, rule, timeZone);
@@ -112,6 +136,29 @@ function cronTable(expression: CronExpression, zone: Croner.CronOptions): Timeta
     span = { due: due?.getTime() ?? 0, next: next.getTime() };
     return span;
   };
+}
+
+/**
+ * If daylight saving time skips a due time, cron and node-schedule make up for it after the jump.
+ * croner does so only for listed times, so this adds a timetable that lists them all.
+ */
+function tableWithSkippedHour(expression: CronExpression, zone: Croner.CronOptions): Timetable {
+  const plain = cronTable(expression, zone);
+  if (expression.pattern.startsWith('@')) return plain;
+  let listed: Timetable | undefined;
+  return (time) => {
+    listed ??= cronTable(withListedTimes(expression), zone);
+    const one = plain(time);
+    const other = listed(time);
+    return { due: Math.max(one.due, other.due), next: Math.min(one.next, other.next) };
+  };
+}
+
+function withListedTimes({ pattern, sunday }: CronExpression): CronExpression {
+  const syntax = { alternativeWeekdays: sunday === 1, sloppyRanges: true };
+  const { hour, minute, second } = new (loadCroner().CronPattern)(pattern, undefined, syntax);
+  const lists = [second, minute, hour].map((field) => field.flatMap((on, at) => (on ? at : [])));
+  return { pattern: [...lists, ...pattern.split(/\s+/).slice(-3)].join(' '), sunday };
 }
 
 function parseOptionsOf(
