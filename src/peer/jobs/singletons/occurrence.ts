@@ -17,6 +17,8 @@ export interface Period {
   readonly time: number;
 }
 
+export type Timing = { readonly per: unknown; readonly timezone: unknown };
+
 /** Cron schedulers aim at whole seconds, and may be early. No period ends near such a call. */
 export const earlyMs = 500;
 
