@@ -88,8 +88,8 @@ const calls = {
     start: (peer, work, options) => peer.runOnce('x', work, { keep: 60_000, ...options }),
     runsOnce: true,
   },
-  "singleton with per: 'fire'": {
-    start: (peer, work) => peer.singleton('x', work, { per: 'fire' })('occurrence'),
+  "singleton with per: 'id'": {
+    start: (peer, work) => peer.singleton('x', work, { per: 'id', remember: 10_000 })('occurrence'),
     hasNoSignal: true,
     neverQueues: true,
     runsOnce: true,

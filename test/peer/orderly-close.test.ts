@@ -49,7 +49,7 @@ test.each(Object.entries(started))(
 
 test('ready() and calls made after close() cause no unhandled rejection', async () => {
   const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
-  const job = peer.singleton('nightly', () => {}, { per: 'fire' });
+  const job = peer.singleton('nightly', () => {}, { per: 'id', remember: 10_000 });
   const unhandled = await unhandledDuring(async () => {
     void peer.ready();
     await closeAll(world, [peer]);

@@ -71,7 +71,7 @@ function testThrown(name: string, call: Call, rows: readonly Row[]): void {
 const untouched = Object.freeze({ pending: 0, held: 0, state: 'ready' });
 const wording = /^Cannot [a-z]+( [a-z]+)*: /;
 
-const fire = { per: 'fire' } as const;
+const byId = { per: 'id', remember: 10_000 } as const;
 const always = { per: 'always' } as const;
 
 const runOf: Call = (peer, ...args) => {
@@ -106,7 +106,14 @@ testRejected('election.run', runOf, [
   ],
 ]);
 
-testRejected('a singleton call', (peer, at) => peer.singleton('x', noop, fire)(at as number), [
+testRejected('a singleton call', (peer, at) => peer.singleton('x', noop, byId)(at as number), [
+  ...[[], [noop], [{ currentRun: noop }]].map(
+    (args): Row => [
+      args,
+      "Cannot run: with per: 'id', each call must pass a string or a date. For a job that runs " +
+        'by the clock, set "per" to its cron expression or interval',
+    ],
+  ),
   [
     [null],
     'Cannot run: invalid "fire" argument (received null). Pass a Date, a timestamp in ' +
@@ -211,26 +218,54 @@ testThrown('election.once', (peer, listener) => peer.elect('x').once('change', l
   [[5], 'Cannot listen for change: the listener must be a function, received 5'],
 ]);
 
+const perRule =
+  'Cannot create a singleton: the "per" option must say what an occurrence is. For a cron ' +
+  "scheduler, write its expression: { per: '0 3 * * *' }. For a timer, write its interval in ms, " +
+  'which must be whole seconds: { per: 60_000 }. For IDs or exact dates, write ' +
+  "{ per: 'id', remember: 3_600_000 }. For a worker, write { per: 'always' }";
+
 testThrown('singleton', callOf('singleton'), [
-  ...withMore(badNames, noop, fire),
+  ...withMore(badNames, noop, byId),
   ...withMore(badNames, noop, always),
-  [['', noop, fire], 'Cannot create a singleton: a name must be 1 to 992 bytes in UTF-8'],
-  [['x'.repeat(993), noop, fire], '1 to 992 bytes in UTF-8, received 993'],
+  [['', noop, byId], 'Cannot create a singleton: a name must be 1 to 992 bytes in UTF-8'],
+  [['x'.repeat(993), noop, byId], '1 to 992 bytes in UTF-8, received 993'],
   [['', noop, always], 'Cannot create a singleton: a name must be 1 to 1024 bytes in UTF-8'],
   [['x', 5, always], 'the "work" argument must be a function, received 5'],
-  [['x', 5, fire], 'the "work" argument must be a function, received 5'],
-  [['x', noop], `the "per" option must be 'fire' or 'always', received undefined`],
-  [['x', noop, { per: 'Fire' }], `the "per" option must be 'fire' or 'always', received "Fire"`],
-  [['x', noop, { ...fire, remembr: 5 }], '"remembr". Did you mean remember?'],
+  [['x', 5, byId], 'the "work" argument must be a function, received 5'],
+  [['x', noop], `${perRule}, received undefined`],
+  ...['fire', 'ID', '60000', 1_500, 60, 0, -1_000, null].map(
+    (per): Row => [['x', noop, { per }], `${perRule}, received ${JSON.stringify(per)}`],
+  ),
   [
-    ['x', noop, { ...fire, remember: -1 }],
+    ['x', noop, { per: 'id' }],
+    `with per: 'id', the "remember" option must say how many milliseconds after the first call ` +
+      'a duplicate can arrive, received undefined',
+  ],
+  [
+    ['x', noop, { ...byId, timezone: 'UTC' }],
+    'the "timezone" option needs a cron expression in "per", received "UTC"',
+  ],
+  [
+    ['x', noop, { per: 60_000, timezone: 'UTC' }],
+    'the "timezone" option ("UTC") can only be used with a cron expression, not with an interval',
+  ],
+  [
+    ['x', noop, { per: '0 3 1 * MON' }],
+    'Cannot create a singleton: "0 3 1 * MON" is ambiguous. Schedulers disagree on whether the ' +
+      'day of the month and the weekday must both match. Write "0 3 1 * +MON" to require both, ' +
+      'as in node-cron. To accept either, use two jobs, "0 3 1 * *" and "0 3 * * MON"',
+  ],
+  [['x', noop, { per: '0 9-5 * * *' }], 'is ambiguous. The hours may be on a 12-hour clock'],
+  [['x', noop, { ...byId, remembr: 5 }], '"remembr". Did you mean remember?'],
+  [
+    ['x', noop, { ...byId, remember: -1 }],
     'the "remember" option must be a non-negative number of milliseconds, received',
   ],
   [
-    ['x', noop, { ...fire, remember: Number.NaN }],
+    ['x', noop, { ...byId, remember: Number.NaN }],
     'the "remember" option must be a non-negative number of milliseconds',
   ],
-  [['x', noop, { ...fire, remember: null }], 'milliseconds, received null'],
+  [['x', noop, { ...byId, remember: null }], 'milliseconds, received null'],
   [
     ['x', noop, { ...always, remember: 5 }],
     `the "remember" option is not allowed with per: 'always', which takes no other options`,
@@ -244,7 +279,7 @@ testThrown('on', callOf('on'), [
 
 test('a name of maximum length leaves room for the names derived from it', async () => {
   const { peer } = await onePeer();
-  const job = peer.singleton('x'.repeat(992), ({ name }) => name.length, fire);
+  const job = peer.singleton('x'.repeat(992), ({ name }) => name.length, byId);
   expect(await job(-Number.MAX_VALUE)).toBe(1_017);
   expect(await peer.semaphore('x'.repeat(1_021), 32).acquire()).toMatchObject({ slot: 0 });
   expect(await peer.runCoordinator().shouldRun('x'.repeat(1_019), 0)).toBe(true);

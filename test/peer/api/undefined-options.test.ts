@@ -151,8 +151,9 @@ test('semaphores, elections and singletons treat undefined options as absent', a
     maxHold: undefined,
     overlap: undefined,
     remember: undefined,
+    timezone: undefined,
   };
-  expect(await peer.singleton('nightly', () => 'done', { per: 'fire', ...fire })()).toBe('done');
+  expect(await peer.singleton('nightly', () => 'done', { per: 60_000, ...fire })()).toBe('done');
   const always: Absent<Omit<StandingSingletonOptions, 'per'>> = {
     maxHold: undefined,
     overlap: undefined,

@@ -86,7 +86,10 @@ test.each<[string, (peer: Peer, work: () => void) => Promise<unknown>]>([
   ['locks.request', (peer, work) => peer.locks.request('x', work)],
   ['a semaphore', (peer, work) => peer.semaphore('x', 2).request(work)],
   ['runOnce', (peer, work) => peer.runOnce('x', work)],
-  ['a per: "fire" singleton', (peer, work) => peer.singleton('x', work, { per: 'fire' })('today')],
+  [
+    'a singleton job',
+    (peer, work) => peer.singleton('x', work, { per: 'id', remember: 10_000 })('today'),
+  ],
 ])('%s rejects if its callback blocks beyond the lease, and then returns', async (_, call) => {
   const { world, a } = await meshOfThree();
   let finish = (): void => expect.unreachable('the callback has not started');

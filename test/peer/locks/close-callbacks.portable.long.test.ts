@@ -19,7 +19,7 @@ const kinds: readonly (readonly [string, string, Start])[] = [
   ['locks.request', 'x', (peer, work) => peer.locks.request('x', work)],
   ['a lock with linger', 'x', (peer, work) => peer.locks.request('x', { linger: 5_000 }, work)],
   ['a permit', 'x#0', (peer, work) => peer.semaphore('x', 1).request(work)],
-  ['a job', 'x@1', (peer, work) => peer.singleton('x', work, { per: 'fire' })(1)],
+  ['a job', 'x@1', (peer, work) => peer.singleton('x', work, { per: 'id', remember: 10_000 })(1)],
   ['a singleton worker', 'x', (peer, work) => peer.singleton('x', work, { per: 'always' })],
   ['a leader', 'x', (peer, work) => peer.elect('x').run(work)],
   [

@@ -155,7 +155,11 @@ test("close() aborts a leader, waits for its work, and ends its peer's campaigns
 
 test('an infinite drain does not wait for the locks of the job that started it', async () => {
   const { world, a } = await meshOfThree();
-  const job = a.singleton('x', () => a.close({ drain: Infinity }), { per: 'fire', overlap: false });
+  const job = a.singleton('x', () => a.close({ drain: Infinity }), {
+    per: 'id',
+    remember: 10_000,
+    overlap: false,
+  });
   void job('today').catch(() => {});
   await world.advance(2_000);
   expect(a.status().state).toBe('closed');

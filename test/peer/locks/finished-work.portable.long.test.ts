@@ -18,9 +18,9 @@ const calls = {
   request: (peer, work) => peer.locks.request('x', work),
   semaphore: (peer, work) => peer.semaphore('x', 1).request(work),
   runOnce: (peer, work) => peer.runOnce('x', work),
-  fire: (peer, work) => peer.singleton('x', work, { per: 'fire' })(),
-  namedFire: (peer, work) => peer.singleton('x', work, { per: 'fire' })('today'),
-  loneFire: (peer, work) => peer.singleton('x', work, { per: 'fire', overlap: false })(),
+  fire: (peer, work) => peer.singleton('x', work, { per: 60_000, overlap: true })(),
+  namedFire: (peer, work) => peer.singleton('x', work, { per: 'id', remember: 10_000 })('today'),
+  loneFire: (peer, work) => peer.singleton('x', work, { per: 60_000 })(),
 };
 
 const outcomes = {
@@ -166,20 +166,19 @@ test.each(['withLock', 'request', 'semaphore', 'runOnce'])(
   },
 );
 
-describe('singleton runs that share a lock', () => {
+describe('overlapping runs of a singleton', () => {
   async function overlappingRuns() {
     const { world, a } = await meshOfThree({ lease: 1_000 });
     const runs = [];
     const work = (lock) =>
       new Promise((resolve, reject) => runs.push({ lock, signal: lock.signal, resolve, reject }));
-    const fire = a.singleton('x', work, { per: 'fire', remember: 0 });
+    const fire = a.singleton('x', work, { per: 1_000, overlap: true });
     const start = async () => {
       const result = errorOf(fire());
-      await world.advance(100);
+      await world.advance(1_000);
       return { ...runs.pop(), result };
     };
     const both = [await start(), await start()];
-    expect(both[0].lock.token).toBe(both[1].lock.token);
     return { world, a, both, start };
   }
 
@@ -200,7 +199,7 @@ describe('singleton runs that share a lock', () => {
     }
   });
 
-  test('all abort if the lock is lost, and the lost event has the latest run', async () => {
+  test('all abort if their locks are lost, and each has a lost event', async () => {
     const { world, a, both } = await overlappingRuns();
     const lost = [];
     a.on('lost', (lock) => lost.push(lock));
@@ -208,7 +207,7 @@ describe('singleton runs that share a lock', () => {
     await world.advance(1_500);
     const codes = both.map(({ signal }) => signal.reason.code);
     expect(codes).toEqual(['ERR_LOCK_LOST', 'ERR_LOCK_LOST']);
-    expect(lost.map((lock) => lock === both[1].lock)).toEqual([true]);
+    expect(lost.map((lock) => both.findIndex((run) => run.lock === lock)).sort()).toEqual([0, 1]);
   });
 });
 

@@ -179,7 +179,10 @@ test("the timer that repeats the warning does not keep an open peer's process al
 });
 
 test.each([
-  ['a job', (peer: Peer, work: () => unknown) => peer.singleton('x', work, { per: 'fire' })()],
+  [
+    'a job',
+    (peer: Peer, work: () => unknown) => peer.singleton('x', work, { per: 1_000, overlap: true })(),
+  ],
   ['runOnce', (peer: Peer, work: () => unknown) => peer.runOnce('x', work)],
 ])('later calls do not wait for %s that ignores a lost lock', async (_, call) => {
   const { world, a } = await meshOfThree({ lease: 1_000 });

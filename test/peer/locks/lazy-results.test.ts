@@ -30,7 +30,7 @@ const calls = {
   'locks.request': (peer, work) => peer.locks.request('x', work),
   semaphore: (peer, work) => peer.semaphore('x', 2).request(work),
   runOnce: (peer, work) => peer.runOnce('x', work),
-  singleton: (peer, work) => peer.singleton('x', work, { per: 'fire' })(),
+  singleton: (peer, work) => peer.singleton('x', work, { per: 60_000 })(),
   schedule: (peer, work) => peer.schedule('x', '0 3 * * *', work).run(),
   election: (peer, work) => peer.elect('x').run(work),
 };

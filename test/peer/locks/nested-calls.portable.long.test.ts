@@ -213,7 +213,7 @@ describe('callers that take a permit and a lock in opposite orders', () => {
   test.each([
     ['a schedule', (peer, work) => peer.schedule('job', 60_000, work)],
     ['runOnce', (peer, work) => errorOf(peer.runOnce('job', work))],
-    ['a singleton', (peer, work) => errorOf(peer.singleton('job', work, { per: 'fire' })())],
+    ['a singleton', (peer, work) => errorOf(peer.singleton('job', work, { per: 60_000 })())],
     ['a worker', (peer, work) => peer.singleton('job', work, { per: 'always' })],
   ])('get no warning in %s, for which all instances wait', async (_, start) => {
     const { world, a, peers } = await meshOfThree();

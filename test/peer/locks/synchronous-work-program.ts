@@ -45,7 +45,8 @@ const calls: Record<string, (peer: Peer, name: string, work: Work) => Promise<un
   },
   'semaphore.request': (peer, _, work) => peer.semaphore('pool', 32).request(work),
   runOnce: (peer, name, work) => peer.runOnce(name, work),
-  'a singleton job': (peer, name, work) => peer.singleton('job', work, { per: 'fire' })(name),
+  'a singleton job': (peer, name, work) =>
+    peer.singleton('job', work, { per: 'id', remember: 10_000 })(name),
   'election.run': async (peer, name, work) => {
     await using election = peer.elect(name);
     await election.run(work);
@@ -142,7 +143,7 @@ const orders: InstanceOrders = {
       if (started.length === 1) (end === 'timer' ? setTimeout : setImmediate)(endProcess);
       Atomics.wait(cell, 0, 0, jobMs);
     };
-    const job = peer.singleton('message', work, { per: 'fire', remember: 60_000 });
+    const job = peer.singleton('message', work, { per: 'id', remember: 60_000 });
     await Promise.all(ids.map((id) => job(id)));
     return started;
   },

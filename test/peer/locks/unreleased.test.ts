@@ -110,7 +110,7 @@ test('locks held by callbacks are not watched, because the peer releases them', 
   const { world, peer, collector } = await open();
   void peer.locks.request('x', () => new Promise(() => {})).catch(() => {});
   void peer.elect('y').run(() => new Promise(() => {}));
-  const fire = peer.singleton('z', () => {}, { per: 'fire' });
+  const fire = peer.singleton('z', () => {}, { per: 60_000 });
   await fire();
   collector.pass();
   expect(collector.watched.size).toBe(0);

@@ -54,8 +54,8 @@ test.each([
   `peer.runOnce('x', work)`,
   `peer.schedule('x', '* * * * * *', work)`,
   `peer.singleton('x', work, { per: 'always' })`,
-  `peer.singleton('x', work, { per: 'fire', remember: 60_000 })('id')`,
-  `peer.singleton('x', work, { per: 'fire', remember: 60_000 })()`,
+  `peer.singleton('x', work, { per: 'id', remember: 60_000 })('id')`,
+  `peer.singleton('x', work, { per: 60_000 })()`,
 ])('an exit stops the child of %s', async (call) => {
   const program = `void ${call}; await started; process.exit(7);`;
   expect(await run(program)).toEqual({ code: 7, stdout: '', errors: [] });
@@ -90,7 +90,7 @@ test.each([
 test.each([
   `peer.withLock('x', exitOnAbort)`,
   `peer.elect('x').run(exitOnAbort)`,
-  `peer.singleton('x', exitOnAbort, { per: 'fire', remember: 60_000 })()`,
+  `peer.singleton('x', exitOnAbort, { per: 60_000 })()`,
 ])('if an abort listener of %s exits, the later listeners still stop a child', async (call) => {
   const program = `
     const exitOnAbort = ({ signal }) => {

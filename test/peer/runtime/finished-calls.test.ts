@@ -29,7 +29,10 @@ test.each<[string, (peer: Peer) => Promise<unknown>]>([
   ['acquireAny', (peer) => peer.acquireAny(['x', 'y'], limits).then((lock) => lock.release())],
   ['a semaphore', (peer) => peer.semaphore('pool', 3).request(work, limits)],
   ['runOnce', (peer) => peer.runOnce('x', work, { keep: 60_000, maxHold })],
-  ['a singleton job', (peer) => peer.singleton('x', work, { per: 'fire', maxHold })('today')],
+  [
+    'a singleton job',
+    (peer) => peer.singleton('x', work, { per: 'id', remember: 10_000, maxHold })('today'),
+  ],
   ['an election', (peer) => peer.elect('x').run(work)],
 ])('%s leaves no timer', async (_, call) => {
   const { world, peer } = await onePeer({ allowSteal: true });

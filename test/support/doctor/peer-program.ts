@@ -45,13 +45,22 @@ async function take(name: string, timeout: number): Promise<boolean> {
   }
 }
 
+function createJob(): lockmesh.SingletonFire<boolean> {
+  try {
+    return peer.singleton('job', () => true, { per: 'id', remember: 10_000 });
+  } catch {
+    // 0.9.0 and older releases know only 'fire', which later ones reject.
+    return peer.singleton('job', () => true, { per: 'fire' as string });
+  }
+}
+
 takeOrders({
   started: () => {},
   ready: () => peer.ready(),
   acquire: async () => void (await peer.acquire(peer.id)),
   take,
   holds: (name) => locks.get(name)?.held === true,
-  fire: async (due) => (await peer.singleton('job', () => true, { per: 'fire' })(due)) === true,
+  fire: async (due) => (await createJob()(due)) === true,
   warnings: () => warnings,
   block: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
   close: () => peer.close(),

@@ -6,7 +6,7 @@ import { run } from '../../support/command.ts';
 import { startMesh } from '../../support/real-peers.ts';
 import { errorOf, untilAborted } from '../../support/waiting.ts';
 
-const perFire = { per: 'fire' } as const;
+const everyMinute = { per: 60_000 } as const;
 
 /** Resolves when the work has started. The work runs until its lock's signal aborts. */
 function startWork(start: (work: (lock: Lock) => unknown) => Promise<unknown>): Promise<void> {
@@ -21,7 +21,7 @@ function startWork(start: (work: (lock: Lock) => unknown) => Promise<unknown>): 
 }
 
 function fireAll(peer: Peer, names: readonly string[]): Promise<unknown> {
-  return Promise.all(names.map((name) => peer.singleton(name, () => {}, perFire)()));
+  return Promise.all(names.map((name) => peer.singleton(name, () => {}, everyMinute)()));
 }
 
 test('jobs reports when and where each job last ran, and its outcome', async () => {
@@ -32,14 +32,14 @@ test('jobs reports when and where each job last ran, and its outcome', async () 
   });
   const odd = '\x1b[2J\n\u202e ';
   const shown = '\\x1b[2J\\x0a\\u202e\\x20';
-  await errorOf(b.singleton(odd, () => Promise.reject(new Error('private')), perFire)(odd));
+  await errorOf(b.singleton(odd, () => Promise.reject(new Error('private')), everyMinute)(odd));
   const [cron, key] = [c.runCoordinator(), 'backup:2020-02-03T12:00:00.000Z'];
   await cron.shouldRun(key, 1_000);
   cron.onComplete(key);
-  await startWork((work) => b.singleton('import', work, { ...perFire, overlap: false })());
+  await startWork((work) => b.singleton('import', work, everyMinute)());
   await startWork((work) => b.runOnce('refresh', work, { keep: 60_000 }));
   await c.runOnce('token', () => 'private', { keep: 60_000 });
-  await startWork((work) => c.singleton('cut', work, perFire)('7'));
+  await startWork((work) => c.singleton('cut', work, everyMinute)('7'));
   await a.acquire('cut@7', { steal: true }).then((lock) => lock.release());
 
   const ask = (...args: string[]) => run(args, { ...env, TZ: 'UTC' });
@@ -56,7 +56,7 @@ test('jobs reports when and where each job last ran, and its outcome', async () 
   expect(list.stdout).toContain(`\n${shown}  ${shown}  `);
   expect(list.stdout).toMatch(/^cut +7 .* ago +c +- +no result$/m);
   expect(list.stdout).toMatch(/^cron:backup +Feb 03 2020 12:00:00 .* ago +c +\d+ ms +completed$/m);
-  expect(list.stdout).toMatch(/^import +- .* ago +b .* running$/m);
+  expect(list.stdout).toMatch(/^import +.*\d\d:\d\d:00 .* ago +b .* running$/m);
   expect(list.stdout).toContain(
     '"No result" means that the process crashed or shut down, or the run lost its lock.',
   );

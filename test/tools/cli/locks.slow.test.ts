@@ -189,7 +189,7 @@ test('status reports that only some locks are granted if a group has no quorum',
 
 test('a finished job run holds no lock', async () => {
   const { b, env } = await startMesh();
-  await b.singleton('report', () => {}, { per: 'fire', remember: 60_000 })();
+  await b.singleton('report', () => {}, { per: 60_000 })();
   expect(JSON.parse((await run(['locks', '--json'], env)).stdout).locks).toEqual([]);
 });
 

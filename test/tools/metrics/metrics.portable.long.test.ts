@@ -180,7 +180,7 @@ test('metrics show losses by reason, and a missing quorum', async () => {
 test('each voter reports the last run of a job, even after its peer has closed', async () => {
   const { world, m, of, registry } = await measuredMesh();
   const work = () => new Promise<void>((done) => world.runtime('x').setTimer(2_000, done));
-  const report = m.singleton('report\n', work, { per: 'fire', overlap: false });
+  const report = m.singleton('report\n', work, { per: 1_000 });
   const running = report();
   await world.advance(1_000);
   await world.run(report());

@@ -9,7 +9,7 @@ test('a list truncated at 4 MiB and the capped metrics still include the overdue
   const { world, observer, a } = await observedMesh(['a']);
   const registry = new Registry();
   registerMetrics(a, registry);
-  const fire = (name: string) => a.singleton(name, () => {}, { per: 'fire' })();
+  const fire = (name: string) => a.singleton(name, () => {}, { per: 1_000 })();
   await world.run(fire('stopped'), 1_000);
   await world.run(fire('stopped'), 62_000);
   const short = Array.from({ length: 1_000 }, (_, at) => `order:${at}`);

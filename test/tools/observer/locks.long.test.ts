@@ -11,7 +11,7 @@ test('each lock has its kind, and the value of an election stays hidden', async 
   const { world, observer, m, n } = await observedMesh(['a', 'b', 'c', 'm', 'n']);
   await world.run(m.acquire('held'));
   await world.run((await world.run(m.acquire('cached', { linger: 5_000 }))).release());
-  await world.run(m.singleton('job', () => {}, { per: 'fire' })(1));
+  await world.run(m.singleton('job', () => {}, { per: 'id', remember: 10_000 })(1));
   await world.run(m.semaphore('smtp', 1).acquire());
   void errorOf(m.semaphore('smtp', 1).acquire());
   void m.elect('boss', { value: 'private' }).run(({ signal }) => untilAborted(signal));

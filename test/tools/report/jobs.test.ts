@@ -14,7 +14,7 @@ import { onePeer } from '../../support/world.ts';
 /** Two jobs have run twice, an hour apart, and then stopped. */
 async function stoppedJobs() {
   const { world, peer } = await onePeer();
-  const fire = (name: string) => peer.singleton(name, () => {}, { per: 'fire' })();
+  const fire = (name: string) => peer.singleton(name, () => {}, { per: 3_600_000 })();
   await world.run(Promise.all(['mail', 'report'].map(fire)), 3_599_990);
   await world.run(Promise.all(['mail', 'report'].map(fire)), 2 * 3_600_000);
   return { world, peer, view: observePeer(peer) };
@@ -28,7 +28,9 @@ test('the CLI labels an overdue job, and exits with 1 for that job', async () =>
   const { world, view } = await stoppedJobs();
   const list = textOf(await world.run(listJobs(view, {})));
   expect(list).toMatch(/^2 jobs: 2 overdue\./);
-  expect(list).toMatch(/^mail +- +2 h 0 min ago +local +0 ms +succeeded +overdue$/m);
+  expect(list).toMatch(
+    /^mail +[\w ]*\d\d:\d\d:00 +2 h 0 min ago +local +0 ms +succeeded +overdue$/m,
+  );
   const one = await world.run(showJob(view, 'mail'));
   expect(textOf(one)).toContain('at most 1 h 0 min apart.\nThe job is overdue. Check that');
   expect(one.exitCode).toBe(1);
@@ -69,8 +71,8 @@ test.each([
 test('one long name is printed in full, and does not widen the other rows', async () => {
   const { world, view, peer } = await stoppedJobs();
   const name = 'x'.repeat(200);
-  await world.run(peer.singleton(name, () => {}, { per: 'fire' })());
+  await world.run(peer.singleton(name, () => {}, { per: 3_600_000 })());
   const list = textOf(await world.run(listJobs(view, {})));
-  expect(list).toContain('\nreport  -');
-  expect(list).toContain(`\n${name}  -`);
+  expect(list).toMatch(/^report {2}\S/m);
+  expect(list).toMatch(/^x{200} {2}\S/m);
 });

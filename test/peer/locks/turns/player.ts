@@ -236,7 +236,9 @@ class Player {
       case 'runOnce':
         return peer.runOnce(name, work, options);
       case 'singleton':
-        return peer.singleton(name, work, { per: 'fire', maxHold })(`message ${call.id}`);
+        return peer.singleton(name, work, { per: 'id', remember: 10_000, maxHold })(
+          `message ${call.id}`,
+        );
       case 'schedule':
         return this.#untilFirstRun(call, (first) => {
           return peer.schedule(name, yearMs, first, { catchUp: yearMs, maxHold });
