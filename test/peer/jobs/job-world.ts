@@ -12,12 +12,16 @@ export const lease = 10_000;
 /** The wall clock time at which the world starts, which is a whole second. */
 export const due: number = Date.UTC(2026, 0, 1);
 
+/** Options for a singleton whose calls pass a string or an exact date. */
+export const byId: SingletonOptions = { per: 'id', remember: lease };
+
 export class JobWorld {
   readonly world: World;
   /** The id of the peer that started each run, in order. */
   readonly runs: string[] = [];
   readonly warnings: PeerWarning[] = [];
-  options: Omit<SingletonOptions, 'per'> = {};
+  /** By default, a call with an argument uses `byId`, and one without is due every second. */
+  options: Partial<SingletonOptions> = {};
   work: () => unknown = () => {};
   readonly #heard = new Set<Peer>();
 
@@ -38,7 +42,9 @@ export class JobWorld {
       await this.work();
       return true;
     };
-    return (await peer.singleton('job', work, { per: 'fire', ...this.options })(fire)) === true;
+    const per = this.options.per ?? (fire === undefined ? 1_000 : 'id');
+    const options = { ...(per === 'id' ? byId : { per }), ...this.options };
+    return (await peer.singleton('job', work, options)(fire)) === true;
   }
 
   /** Calls the job on each peer in turn. @returns the number of runs that started */
