@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import type { LeaderTerm, Lock, Peer } from 'lockmesh';
+import { compatible } from '../../test/support/compatible-per.ts';
 import { until } from '../../test/support/until.ts';
 import { fixed } from '../text.ts';
 import * as given from './fixtures.ts';
@@ -140,7 +141,7 @@ export const rows: Readonly<Record<string, Row>> = {
     return it.ran.size === it.size;
   }),
   'singleton-fire': runs((peer, name, work) => {
-    return peer.singleton(name, work, { per: 'fire', remember: 3_600_000 })('id');
+    return peer.singleton(name, work, compatible(peer, { per: 'id', remember: 3_600_000 }))('id');
   }),
   'singleton-always': runs((peer, name, work) => {
     const lead = ({ signal }: LeaderTerm) => Promise.all([work(), once(signal, 'abort')]);

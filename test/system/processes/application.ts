@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScheduledTask } from 'node-cron';
 import type { PeerStatus } from '../../../src/peer/api/status.ts';
 import type { MeshState } from '../../../src/protocol/model/configuration.ts';
+import { compatible } from '../../support/compatible-per.ts';
 import { type MeshChange, proposeChange } from '../../support/mesh-change.ts';
 import { Call, names } from './call.ts';
 import { type Context, Holder } from './holder.ts';
@@ -245,13 +246,16 @@ export class Application {
     const { parent, peer } = this.#context;
     const { schedule } = await import('node-cron');
     const run = (job: string, date: Date): void => {
-      // Frequent fires without a time have no identity. Only their number counts (rule 15.4).
+      // 0.9.0 cannot tell frequent calls without a time apart, so only their number counts.
       const by = job === 'frequent' ? ` ${peer.id}` : '';
       parent.report({ type: 'fire', key: `${job} ${date.getTime() / 1_000}${by}` });
     };
     const single = (job: string, seconds: number, fireOf?: (date: Date) => Date | string) => {
-      const wins = peer.singleton(job, () => true, { per: 'fire', remember: 4_000 });
-      return schedule(`*/${seconds} * * * * *`, ({ date }) => {
+      const cron = `*/${seconds} * * * * *`;
+      // The clocks differ, so the instances call different due times at the same moment.
+      const options = { per: job === 'text' ? 'id' : cron, remember: 4_000, overlap: true };
+      const wins = peer.singleton(job, () => true, compatible(peer, options));
+      return schedule(cron, ({ date }) => {
         const call = wins(fireOf?.(date)).then((hasWon) => hasWon && run(job, date));
         this.#callers.push(call.catch((error) => this.#codeOf(error)));
       });
@@ -278,8 +282,9 @@ export class Application {
   async fireMany(count: number, due: number): Promise<number[]> {
     const { peer } = this.#context;
     const ran: number[] = [];
+    const options = compatible(peer, { per: 'id', remember: 10_000 });
     const call = (_: unknown, job: number): Promise<unknown> => {
-      return peer.singleton(`tenant ${job}`, () => ran.push(job), { per: 'fire' })(due);
+      return peer.singleton(`tenant ${job}`, () => ran.push(job), options)(due);
     };
     await Promise.all(Array.from({ length: count }, call));
     return ran;

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LeaderTerm } from '../../../src/peer/api/election.ts';
 import type { Lock } from '../../../src/peer/api/lock.ts';
+import { compatible } from '../../support/compatible-per.ts';
 import { holdOf } from '../../support/hold.ts';
 import { type Call, names } from './call.ts';
 import type { Context } from './holder.ts';
@@ -90,7 +91,8 @@ export const kinds: Readonly<Record<string, Kind>> = {
       parent.report({ type: 'fire', key });
       return call.work(lock, [{ name: key }]);
     };
-    return call.ask([{ name: key }], peer.singleton('report', work, { per: 'fire' })(at));
+    const options = compatible(peer, { per: 'id', remember: 10_000 });
+    return call.ask([{ name: key }], peer.singleton('report', work, options)(at));
   },
   runCoordinator: async (call, { parent, peer }) => {
     const key = `job ${currentFire()}`;
@@ -108,7 +110,8 @@ export const kinds: Readonly<Record<string, Kind>> = {
       holder.record('look');
     };
     // Each call is a new fire, so only an overlap makes it busy.
-    const job = peer.singleton('import', work, { per: 'fire', overlap: false });
+    const options = compatible(peer, { per: 'id', remember: 10_000, overlap: false });
+    const job = peer.singleton('import', work, options);
     return call.ask(wanted, job(`${peer.id} ${random.next()}`));
   },
   runOnce: async (call, { parent, peer }) => {

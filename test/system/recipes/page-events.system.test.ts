@@ -7,6 +7,7 @@ import type { Peer, PeerOptions } from 'lockmesh';
 import type { Page } from 'playwright-core';
 import { test, vi } from 'vitest';
 import { noRoomError } from '../../../src/peer/jobs/singletons/job-warnings.ts';
+import { exactly } from '../../../src/peer/jobs/singletons/occurrence.ts';
 import { inChromium, inspect, see } from '../../support/chromium.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { build, folderUntilExit, lastRelease } from '../../support/released.ts';
@@ -161,7 +162,7 @@ async function withWarnings(page: Page, site: Site): Promise<void> {
     const [peer] = await site.startVoters();
     const own = '2020-02-02T02:02:02.000Z';
     await fail(peer, `close ${own}`, `no data\nfor ${own}`, 1);
-    const { message } = noRoomError('inner', { kind: 'time', value: 0, isNow: false });
+    const { message } = noRoomError('inner', exactly(0));
     await fail(peer, 'nested', message);
     await page.goto(await site.serve(peer.page({ trustLoopback: true })));
     await page.getByText('Asia/Tokyo').waitFor();

@@ -38,7 +38,7 @@ async function open(page: Page, site: Site, peer: Peer): Promise<void> {
 }
 
 function runJob(peer: Peer, name: string): Promise<unknown> {
-  return peer.singleton(name, () => {}, { per: 'fire' })(Math.floor(Date.now() / 1_000) * 1_000);
+  return peer.singleton(name, () => {}, { per: 1_000 })();
 }
 
 async function seeFirstAndSelected(page: Page, name: string): Promise<void> {

@@ -186,8 +186,7 @@ async function withOddNames(page: Page, site: Site): Promise<void> {
 async function withJobs(page: Page, site: Site): Promise<void> {
   const [a, b, c] = await site.startVoters();
   const fire = (peer: Peer, name: string, work: (lock: Lock) => unknown = () => {}) => {
-    const due = Math.floor(Date.now() / 1_000) * 1_000;
-    return errorOf(peer.singleton(name, work, { per: 'fire', overlap: false })(due));
+    return errorOf(peer.singleton(name, work, { per: 1_000 })());
   };
   const hang = ({ signal }: Lock) => untilAborted(signal);
   const url = await site.serve(a.page({ trustLoopback: true }));

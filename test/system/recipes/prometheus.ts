@@ -21,8 +21,8 @@ const host = '127.0.0.1';
 
 const troubledJobs = `
 peer.schedule('yearly', '0 0 1 1 *', () => Promise.reject(new Error('full')), { catchUp: 4e10 });
-const report = peer.singleton('report', () => {}, { per: 'fire' });
-await peer.ready().then(() => report()).then(() => report());`;
+const report = peer.singleton('report', () => {}, { per: 1_000, overlap: true });
+await peer.ready().then(() => report(Date.now() - 1_000)).then(() => report());`;
 
 const failingWorker = `
 peer.singleton('inbox', () => Promise.reject(new Error('401')), { per: 'always' });`;

@@ -72,7 +72,7 @@ describe.concurrent('frameworks:', () => {
 describe.concurrent('jobs:', () => {
   test('a job of several steps completes through reloads and faults', inTurn, completeRuns);
   test(
-    'schedulers run each occurrence once, through an update and a crash',
+    'schedulers run each occurrence once, through an upgrade and a crash',
     inTurn,
     withSchedulers,
   );

@@ -8,7 +8,8 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { appendFileSync, existsSync, renameSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { createPeer, type Fire, type RunCoordinator, type SingletonOptions } from 'lockmesh';
+import type { Fire, RunCoordinator, SingletonOptions } from 'lockmesh';
+import { compatible } from '../../support/compatible-per.ts';
 import { type Call, leaseMs, type Note, notesFile, periodMs } from './scheduled-notes.ts';
 
 /** What main.ts of the directory exports. */
@@ -17,7 +18,8 @@ interface Service {
   accessToken(): Promise<string>;
 }
 
-const [, , instance = ''] = process.argv;
+const [, , instance = '', library = ''] = process.argv;
+const { createPeer }: typeof import('lockmesh') = await import(library);
 const note = (what: Note): void => appendFileSync(notesFile, `${JSON.stringify(what)}\n`);
 const fail = (error: unknown): void => note({ type: 'error', instance, message: `${error}` });
 const peer = await createPeer({ discover: resolve('locks'), lease: leaseMs, logger: false });
@@ -27,8 +29,8 @@ peer.on('warning', ({ message, type }) => fail(`${type}: ${message}`));
 const calls = new AsyncLocalStorage<Call>();
 
 async function observe<T>(job: string, at: number, start: () => Promise<T>): Promise<T> {
-  // A timer may end a little early.
-  const call = { instance, job, fire: Math.floor((at + 100) / periodMs) };
+  // A call may be half a second early (rule 15.2).
+  const call = { instance, job, fire: Math.floor((at + 500) / periodMs) };
   note({ type: 'call', ...call });
   calls.enterWith(call);
   try {
@@ -41,7 +43,11 @@ async function observe<T>(job: string, at: number, start: () => Promise<T>): Pro
 
 const observed = {
   singleton: (job: string, work: () => unknown, options: SingletonOptions) => {
-    const call = peer.singleton(job, work, options);
+    const adapted = compatible(peer, options);
+    // Without this, the first calls of a timer run on every instance of 0.9.0.
+    const isOldTimer = adapted.per === 'fire' && typeof options.per === 'number';
+    const remember = isOldTimer ? 1.5 * periodMs : adapted.remember;
+    const call = peer.singleton(job, work, { ...adapted, remember });
     return (fire?: Fire) => observe(job, Number(fire ?? Date.now()), () => call(fire));
   },
   runCoordinator: (): RunCoordinator => {
@@ -78,7 +84,8 @@ await peer.ready();
 const service: Service = await import(pathToFileURL('main.js').href);
 note({ type: 'token', instance, token: await service.accessToken() });
 // Only the first and the last instance call this fire, so the voters must pass its record on.
-const old = peer.singleton('old', () => note({ type: 'old fire', instance }), { per: 'fire' });
+const exact = compatible(peer, { per: 'id', remember: leaseMs });
+const old = peer.singleton('old', () => note({ type: 'old fire', instance }), exact);
 if (instance === 'a' || instance === 'f') await old(1e12);
 
 let voters = 0;

@@ -12,6 +12,7 @@ import type { Peer } from '../../../../src/peer/api/peer.ts';
 import type { ScheduledRun } from '../../../../src/peer/api/schedule.ts';
 import type { PeerStatus } from '../../../../src/peer/api/status.ts';
 import type { HistoryOperation } from '../../../../src/sim/index.ts';
+import { compatible } from '../../../support/compatible-per.ts';
 import { type Hold, holdOf } from '../../../support/hold.ts';
 import { now } from '../messages.ts';
 import { startMixedLoad } from './mixed-load.ts';
@@ -183,7 +184,8 @@ export class Probe {
     this.#repeat('tryAcquire', 1_000, async () => {
       const due = dueNow();
       const run = () => this.#note({ type: 'run', job, due });
-      await this.#peer.singleton(job, run, { per: 'fire', remember: 3_600_000 })(due);
+      const options = compatible(this.#peer, { per: 'id', remember: 3_600_000 });
+      await this.#peer.singleton(job, run, options)(due);
       if (job === 'once') this.#note({ type: 'called' });
     });
   }

@@ -3,6 +3,7 @@
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerOptions } from '../../../../src/peer/index.ts';
+import { compatible } from '../../../support/compatible-per.ts';
 import { takeOrders } from '../../../support/parent.ts';
 import { production } from '../in-use.ts';
 import type { Scenario } from './scenarios.ts';
@@ -34,6 +35,7 @@ const { busyMs, fault, jobs, kind, workMs } = setup.scenario;
 if (setup.scenario.layout === 'single-host') Object.assign(process.env, production);
 const { createPeer }: typeof import('../../../../src/peer/index.ts') = await import(setup.library);
 const peer = await createPeer({ ...setup.options, logger: false });
+const jobOptions = compatible(peer, { per: 'id', remember: 600_000 });
 const cell = new Int32Array(new SharedArrayBuffer(4));
 const numbers = Array.from({ length: jobs }, (_, job) => job);
 let dueAt = 0;
@@ -80,7 +82,7 @@ function schedule(due: Date): void {
 async function deliver(): Promise<number> {
   let rejections = 0;
   const calls = numbers.map(async (job) => {
-    const call = peer.singleton('batch', () => work(job), { per: 'fire', remember: 600_000 });
+    const call = peer.singleton('batch', () => work(job), jobOptions);
     await call(`item-${job}`).catch(() => {
       rejections++;
       log({ type: 'report', job });

@@ -100,7 +100,7 @@ export class Callers {
       this.#count('fires');
     };
     // The mesh remembers a text for longer than a stall can delay its call.
-    await this.#peer.singleton(job, work, { per: 'fire', remember: 2 * timeout })(due);
+    await this.#peer.singleton(job, work, { per: 'id', remember: 2 * timeout })(due);
   }
 
   /** Records moments at which the lock was certainly held, as ../holder.ts does. */
