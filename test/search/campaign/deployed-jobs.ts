@@ -24,7 +24,7 @@ export const jobsInDeploys: Plot = {
     await jobs.stop();
     const isKnown = await jobs.repeat(run.pick('voter'));
     reach(sim, 'a fire was known after all its callers had ended', isKnown);
-    jobs.judge(2);
+    jobs.judge();
   },
 };
 

@@ -19,9 +19,13 @@ export interface JobPlan {
   readonly overlap: boolean;
 }
 
+/** How early a call may be for its due time (rule 15.2). */
+const earlyMs = 500;
+
 /** One call to the job. `atMs` and `endedMs` use the simulator's clock, not a process's clock. */
 interface Call {
   readonly process: SimProcess;
+  /** Identifies the call's occurrence. */
   readonly due: number;
   readonly atMs: number;
   end: { readonly atMs: number; readonly hasFailed: boolean } | null;
@@ -40,7 +44,7 @@ export class Job {
     this.#terms = terms;
   }
 
-  /** Whether each call identifies its occurrence. */
+  /** Whether each call passes its occurrence. Otherwise, a call may depend on its clock. */
   get isNamed(): boolean {
     return ['due', 'text', 'coordinator'].includes(this.plan.kind);
   }
@@ -58,8 +62,11 @@ export class Job {
     return this.#calls.some((call) => isOpen(call) && isAlive(this.#terms.sim, call.process));
   }
 
-  async call(process: SimProcess, due: number): Promise<void> {
+  /** @param scheduled the due time or ID that the scheduler knows, and may not pass */
+  async call(process: SimProcess, scheduled: number): Promise<void> {
     const terms = this.#terms;
+    const latest = Math.floor((process.wall() + earlyMs) / terms.periodMs) * terms.periodMs;
+    const due = this.#passesDue(process) ? scheduled : latest;
     const call: Call = { process, due, atMs: terms.sim.now, end: null, work: null };
     this.#calls.push(call);
     let isReported = false;
@@ -83,8 +90,7 @@ export class Job {
     }
   }
 
-  /** @param spared how many occurrences without a due time may be missed during deployments */
-  judge(spared: number): void {
+  judge(): void {
     this.#check(!this.isBusy, 'has a call that never settles');
     const fires = this.fires.map((due) => this.#calls.filter((call) => call.due === due));
     const { sim, periodMs } = this.#terms;
@@ -92,15 +98,19 @@ export class Job {
       const apartMs = first && next ? next.atMs - first.atMs : 0;
       reach(sim, 'instances called half a period apart', apartMs > periodMs / 2);
     }
-    if (this.isNamed) for (const calls of fires) this.#judgeFire(calls);
-    else this.#judgeCount(fires, spared);
+    for (const calls of fires) this.#judgeFire(calls);
+  }
+
+  #passesDue(process: SimProcess): boolean {
+    const isEven = this.#terms.sim.nodes.findIndex(({ id }) => id === process.id) % 2 === 0;
+    return this.isNamed || (this.plan.kind === 'due or nothing' && isEven);
   }
 
   /** Whether the warning says that lost voters may have run this occurrence (rule 15.8). */
   #reportsLostRun({ due: skipped, job, message }: PeerWarning, due: number): boolean {
     if (!job?.endsWith(this.name) || !message.includes('the mesh lost its voters')) return false;
     if (this.plan.kind === 'text') return message.includes(`"fire ${due}"`);
-    return !this.isNamed || skipped?.getTime() === due;
+    return skipped?.getTime() === due;
   }
 
   async #fire(call: Call): Promise<void> {
@@ -114,23 +124,21 @@ export class Job {
       return coordinator.onComplete(key);
     }
     const work = (lock: Lock): Promise<void> => this.#work(call, () => lock.held);
-    const fire = process.peer.singleton(this.name, work, { per: 'fire', overlap, remember });
-    // A late call that reads a round time looks like a call for another due time (rule 15.5).
-    const now = Math.floor(process.wall());
-    const isEven = this.#terms.sim.nodes.findIndex(({ id }) => id === process.id) % 2 === 0;
-    const isDue = kind === 'due' || (kind === 'due or nothing' && isEven);
-    if (kind === 'new Date()') await fire(new Date(now !== due && now % 50 === 0 ? now + 1 : now));
-    else await fire(isDue ? due : kind === 'text' ? `fire ${due}` : undefined);
+    const { periodMs } = this.#terms;
+    const timing = kind === 'nothing' ? `*/${periodMs / 1_000} * * * * *` : periodMs;
+    const per = this.isNamed ? 'id' : timing;
+    const fire = process.peer.singleton(this.name, work, { per, overlap, remember });
+    if (kind === 'new Date()') await fire(new Date(process.wall()));
+    else if (kind === 'text') await fire(`fire ${due}`);
+    else await fire(this.#passesDue(process) ? due : undefined);
   }
 
   async #work(call: Call, holds: () => boolean): Promise<void> {
     const { sim } = this.#terms;
     const { id, random, sleep } = call.process;
-    const { kind, overlap } = this.plan;
     const rival = this.#calls.find(({ process, work }) => {
-      // Runs without a time may overlap only on one peer (rule 15.10).
-      const isBarred = !overlap || (['nothing', 'interval'].includes(kind) && process.id !== id);
-      return isBarred && work?.endedMs === Infinity && isAlive(sim, process) && work.holds();
+      const isRunning = work?.endedMs === Infinity && isAlive(sim, process);
+      return !this.plan.overlap && isRunning && work.holds();
     });
     const isAlone = rival === undefined || !holds();
     this.#check(isAlone, `runs on ${id} while it runs on ${rival?.process.id}`);
@@ -155,17 +163,6 @@ export class Job {
     reach(sim, 'a fire was skipped for an overlap', isOverlap && !hasFailed);
     reach(sim, 'a fire was known after its winner had failed', hasFailed && !isOverlap);
     this.#check(isOverlap || hasFailed, `skips occurrence ${skipped[0]?.due} on all instances`);
-  }
-
-  /** Intervals are not aligned across processes, so their run count may be off by one. */
-  #judgeCount(fires: readonly (readonly Call[])[], spared: number): void {
-    const { runs } = this;
-    const edge = this.plan.kind === 'interval' ? 1 : 0;
-    const counts = `has ${runs} runs for ${fires.length} occurrences`;
-    this.#check(runs <= fires.length + edge || mayRepeat(this.#terms), counts);
-    const isOwed = (call: Call): boolean => !isCutShort(call) && !this.#meetsRun(call);
-    const owed = fires.filter((calls) => calls.every(isOwed)).length;
-    this.#check(runs >= owed - edge - spared, `${counts}, of which ${owed} had no fault`);
   }
 
   /** Whether an earlier run may have held the job's lock during a call (rule 15.6). */

@@ -91,7 +91,7 @@ export class Schedulers {
     const hour = Math.floor(sim.node(0).clock.wall / hourMs);
     const times = Array.from({ length: 66 }, (_, at) => (hour - 2 - at) * hourMs);
     for (const time of [...times, ...times]) await this.fire(sim.random.pick(sim.nodes), time, job);
-    job.judge(0);
+    job.judge();
   }
 
   /** Waits for the last fire, and for all calls. The story must have ended its faults. */
@@ -107,9 +107,8 @@ export class Schedulers {
     this.#lastDue = -Infinity;
   }
 
-  /** @param spared how many fires without a time the story's deploys may cost */
-  judge(spared = 0): void {
-    for (const job of new Set([...this.#jobs, this.texts])) job.judge(spared);
+  judge(): void {
+    for (const job of new Set([...this.#jobs, this.texts])) job.judge();
     this.work.judge();
   }
 

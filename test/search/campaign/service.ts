@@ -243,7 +243,7 @@ export class Service {
       run.check('jobs', !this.#fires.has(due) || isExcused, `The job due at ${due} runs twice`);
       this.#fires.add(due);
     };
-    const fire = peer.singleton('job', work, { per: 'fire', remember: fireMs });
+    const fire = peer.singleton('job', work, { per: fireMs, overlap: true });
     this.#repeat(process, 'tries', async () => {
       due = (Math.floor(wall() / fireMs) + 1) * fireMs;
       await sleep(due - wall(), { signal });

@@ -13,8 +13,9 @@ const forms: Readonly<Record<string, Form>> = {
   'locks.request': (peer, work) => peer.locks.request('q', work),
   semaphore: (peer, work) => peer.semaphore('r', 1).request(work),
   runOnce: (peer, work) => peer.runOnce('s', work),
-  'a singleton': (peer, work) => peer.singleton('t', work, { per: 'fire' })('today'),
-  'an untimed singleton': (peer, work) => peer.singleton('u', work, { per: 'fire' })(),
+  'a singleton with an ID': (peer, work) =>
+    peer.singleton('t', work, { per: 'id', remember: 10_000 })('today'),
+  'a singleton with an interval': (peer, work) => peer.singleton('u', work, { per: 1_000 })(),
 };
 
 const failure = new Error('The work failed');
@@ -64,24 +65,6 @@ export const storiesOfCallbacks: Readonly<Record<string, Story>> = {
         return Promise.allSettled([Promise.try(throwIfLost)]);
       });
       run.check('callbacks', check.status === 'rejected', 'A released lock passes throwIfLost()');
-    },
-  },
-
-  'one of two overlapping singleton runs throws': {
-    faults: calm,
-    mesh: three,
-    async play(run, [node]) {
-      const signals: AbortSignal[] = [];
-      await node.run(({ peer, sleep }) => {
-        const work = async ({ signal }: Lock): Promise<void> => {
-          if (signals.push(signal) === 2) throw failure;
-          await sleep(run.leases(2));
-        };
-        const fire = peer.singleton('report', work, { per: 'fire', remember: 0 });
-        return Promise.allSettled([fire(), sleep(run.leases(1)).then(() => fire())]);
-      });
-      const aborted = signals.map((signal) => signal.aborted).join();
-      run.check('signals', aborted === 'false,true', `only run 2 threw, but aborted is ${aborted}`);
     },
   },
 };

@@ -78,7 +78,7 @@ function kindsOf(run: DeployedRun): Readonly<Record<string, Kind>> {
     runOnce: { hold: (peer, work) => peer.runOnce('once', work) },
     job: {
       async hold(peer, work) {
-        const options = { per: 'fire', overlap: false } as const;
+        const options = { per: 'id', remember: 10_000, overlap: false } as const;
         const fire = peer.singleton('report', () => work().then(() => true), options);
         // An occurrence is skipped while an earlier run may still overlap it.
         const isClosed = (): boolean => peer.status().state.startsWith('clos');

@@ -42,7 +42,7 @@ export const storiesOfStartWindows: Readonly<Record<string, DeployedStory>> = {
   'jobs-batch-under-faults': story(async (run, { disturb, names, onStart }) => {
     const callAll = async ({ peer }: SimProcess): Promise<void> => {
       const call = (name: string): Promise<unknown> => {
-        return peer.singleton('mail', () => onStart(name), { per: 'fire', remember: dayMs })(name);
+        return peer.singleton('mail', () => onStart(name), { per: 'id', remember: dayMs })(name);
       };
       await Promise.allSettled(names.map(call));
     };

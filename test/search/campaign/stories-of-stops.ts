@@ -4,7 +4,7 @@ import { calm, type Story, three } from './story.ts';
 
 const latency = { kind: 'uniform', leastUs: 100, mostUs: 3_000 } as const;
 const quiet = { faults: calm, mesh: { ...three, latency, leaseMs: 4_000 } };
-const ofJob = { per: 'fire', remember: 600_000 } as const;
+const ofJob = { per: 'id', remember: 600_000 } as const;
 const ignore = (): void => {};
 
 export const storiesOfStops: Readonly<Record<string, Story>> = {

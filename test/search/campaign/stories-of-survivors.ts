@@ -148,7 +148,7 @@ async function keepWork(run: DeployedRun): Promise<void> {
     return sim.sleep(sim.random.pick([0, 0, 100, 300, 1_000]));
   };
   const callJobs = ({ peer }: SimNode, { id }: SimNode): Promise<unknown> => {
-    const fire = peer.singleton(`report ${id}`, work, { per: 'fire', remember: 60_000 });
+    const fire = peer.singleton(`report ${id}`, work, { per: 'id', remember: 60_000 });
     return Promise.all([fire('today'), peer.runOnce(`migration ${id}`, work, { keep: 60_000 })]);
   };
   const lead = async (node: SimNode): Promise<void> => {

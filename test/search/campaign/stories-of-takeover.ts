@@ -185,7 +185,7 @@ async function keepJobs(run: DeployedRun): Promise<void> {
     return 'done';
   };
   const call = ({ peer }: SimNode) => {
-    const fire = peer.singleton('report', work, { per: 'fire', remember: 60_000 });
+    const fire = peer.singleton('report', work, { per: 'id', remember: 60_000 });
     return Promise.all([fire('today'), peer.runOnce('migration', work, { keep: 60_000 })]);
   };
   const first = call(survivor);

@@ -321,7 +321,7 @@ const callbackForms: readonly (readonly [
   ['kept', (peer, work) => peer.locks.request('kept', () => peer.locks.request('inner', work))],
   ['kept', (peer, work) => peer.elect('kept').run(work)],
   ['kept#0', (peer, work) => peer.semaphore('kept', 1).request(work)],
-  ['kept@1', (peer, work) => peer.singleton('kept', work, { per: 'fire' })(1)],
+  ['kept@1', (peer, work) => peer.singleton('kept', work, { per: 'id', remember: 10_000 })(1)],
 ];
 
 /** The longest pause before a refused peer dials again. */
