@@ -23,7 +23,7 @@ const schedules: StartBatch = (peer, count, work, options) => {
 const calls: StartBatch = (peer, count, work, options) => {
   for (const job of upTo(count)) {
     const call = peer.singleton('job', (lock) => work(job, lock), {
-      per: 'fire',
+      per: 'id',
       remember: hour,
       ...options,
     });
@@ -136,7 +136,7 @@ test('a schedule starts even if a job in its window blocks beyond the lease', as
 test('a singleton call does not wait for all of an earlier batch', async () => {
   const { world, a } = await meshOfThree({}, { isPaced: true });
   const started: unknown[] = [];
-  const urgent = a.singleton('urgent', () => started.push('urgent'), { per: 'fire' });
+  const urgent = a.singleton('urgent', () => started.push('urgent'), { per: 'id', remember: hour });
   calls(a, 30, (job) => {
     if (started.push(job) === 2) void urgent('now');
     world.stall(30);

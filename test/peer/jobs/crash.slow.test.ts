@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { createPeer } from '../../../src/peer/create-peer.ts';
 import { freePorts } from '../../support/free-ports.ts';
+import { byId } from './job-world.ts';
 
 const pem = (name: string) =>
   readFileSync(new URL(`../../support/certificates/${name}.pem`, import.meta.url), 'utf8');
@@ -19,8 +20,9 @@ const program = `
   await peer.ready();
   console.log('ready');
   process.stdin.once('data', (due) => {
-    peer.singleton('first', () => {}, { per: 'fire' })(Number(due));
-    peer.singleton('last', () => process.kill(process.pid, 9), { per: 'fire' })(Number(due));
+    const byId = { per: 'id', remember: 10_000 };
+    peer.singleton('first', () => {}, byId)(Number(due));
+    peer.singleton('last', () => process.kill(process.pid, 9), byId)(Number(due));
   });
 `;
 
@@ -43,7 +45,7 @@ test.each(['ws', 'wss'])('over %s, the survivor repeats neither of two jobs', as
   const votes = () => peer.status().voters.some(({ self }) => self);
   const due = Date.now();
   const runs: string[] = [];
-  const run = (name: string) => peer.singleton(name, () => runs.push(name), { per: 'fire' })(due);
+  const run = (name: string) => peer.singleton(name, () => runs.push(name), byId)(due);
   await peer.ready();
   await run('before');
   expect(votes()).toBe(false);

@@ -10,7 +10,7 @@ import { freePorts } from '../../support/free-ports.ts';
 import { issueCertificate } from '../../support/issue-certificate.ts';
 
 const ids = ['a', 'b', 'c'];
-const jobOptions = { per: 'fire', remember: 60_000 } as const;
+const jobOptions = { per: 'id', remember: 60_000 } as const;
 
 /** The first job uses up its turn. The exit follows in the next one, as from a signal handler. */
 const program = `

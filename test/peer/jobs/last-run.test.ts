@@ -5,8 +5,9 @@ import { knownRuns } from '../../../src/tools/observer/voter-runs.ts';
 import { partsOf } from '../change-world.ts';
 import { threeWithJob } from './job-world.ts';
 
-test('the end of an earlier run does not hide a later run under the same lock', async () => {
+test('the end of an earlier run does not hide a later run', async () => {
   const { world, a, b, job } = await threeWithJob();
+  job.options = { overlap: true };
   const finishFirst = job.holdWork();
   const first = job.call(a);
   await world.advance(1_000);

@@ -7,6 +7,7 @@ import type { MeshPeer } from '../../../src/peer/mesh-peer.ts';
 import { errorOf } from '../../support/waiting.ts';
 import { foundingMs, lease, Service, votersOf } from '../discovery/mesh-world.ts';
 import { type DailyService, withService } from './daily-service.ts';
+import { byId } from './job-world.ts';
 
 const minute = 60_000;
 
@@ -48,7 +49,7 @@ class Outage {
 
   /** Calls a singleton, for the due time plus `offsetMs`. */
   call(peer: MeshPeer, offsetMs = 0): Promise<unknown> {
-    return peer.singleton('call', this.#workOn(peer), { per: 'fire' })(this.#due + offsetMs);
+    return peer.singleton('call', this.#workOn(peer), byId)(this.#due + offsetMs);
   }
 
   /** Advances to `ms` after the due time. */
@@ -258,7 +259,7 @@ describe('if the lost voters may have started a run', () => {
     outage.network.silence('a', 'b');
     outage.remove('a');
     await outage.service.world.advance(2 * lease);
-    const job = b.singleton('migrate', () => 'ran', { per: 'fire', remember: 60 * minute });
+    const job = b.singleton('migrate', () => 'ran', { per: 'id', remember: 60 * minute });
     const error = await outage.service.world.run(errorOf(job('v2')), recoveryMs);
     expect(error).toBeInstanceOf(NoQuorumError);
     expect(error.message).toMatch(/lost its voters.*Check whether the work was done/);

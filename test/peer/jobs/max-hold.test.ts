@@ -25,17 +25,17 @@ test.each([
   [false, due],
 ])('a hung run frees its locks, and is not repeated (overlap %s, %s)', async (overlap, fire) => {
   const { world, a, b, job } = await threeWithJob();
-  job.options = { maxHold, overlap };
+  job.options = { maxHold, overlap, ...(fire === undefined && { per: 60_000 }) };
   job.holdWork();
   expect(await world.run(errorOf(job.call(a, fire)), 2 * maxHold)).toMatchObject(cut);
   expect(a.status().held).toBe(0);
   job.work = () => {};
-  expect([await job.fire([b], fire), await job.fire([b], fire && fire + 1_000)]).toEqual([0, 1]);
+  expect([await job.fire([b], fire), await job.fire([b], due + 60_000)]).toEqual([0, 1]);
 });
 
 test('each of two overlapping runs without a due time gets its full maxHold', async () => {
   const { world, a, job } = await threeWithJob();
-  job.options = { maxHold };
+  job.options = { maxHold, overlap: true };
   const finish = job.holdWork();
   const first = errorOf(job.call(a));
   await world.advance(700);
@@ -57,6 +57,6 @@ test('an infinite drain does not wait for the run with maxHold that started it',
 test('a maxHold of 0 is rejected', async () => {
   const { a } = await meshOfThree();
   const why = 'maxHold must be a positive number of milliseconds, received 0';
-  expect(() => a.singleton('x', () => {}, { per: 'fire', maxHold: 0 })).toThrow(why);
+  expect(() => a.singleton('x', () => {}, { per: 1_000, maxHold: 0 })).toThrow(why);
   await expect(a.runOnce('x', () => {}, { maxHold: 0 })).rejects.toThrow(why);
 });

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { errorOf } from '../../support/waiting.ts';
 import { framesFrom, isSettled } from '../../support/world.ts';
 import { partsOf } from '../change-world.ts';
-import { due, lease, threeWithJob } from './job-world.ts';
+import { byId, due, lease, threeWithJob } from './job-world.ts';
 
 describe('an occurrence with a due time', () => {
   test('is not repeated by an instance that catches up on hundreds of occurrences', async () => {
@@ -92,15 +92,9 @@ describe('an occurrence with a due time', () => {
     expect(job.warnings).toEqual([]);
   });
 
-  test('runs once if each instance reads its own clock, and calls a moment later', async () => {
+  test('runs once per interval if each instance reads its own clock', async () => {
     const { a, b, job } = await threeWithJob();
-    expect([await job.fire([a], job.wall - 43), await job.fire([b], job.wall - 41)]).toEqual([
-      1, 0,
-    ]);
-  });
-
-  test('runs once if each instance reads its own clock, and warns once', async () => {
-    const { a, b, job } = await threeWithJob();
+    job.options = { per: 2_000 };
     // The first instance reads a whole second, then the other instance does, then neither.
     for (const [ofA, ofB] of [
       [0, 2],
@@ -108,12 +102,12 @@ describe('an occurrence with a due time', () => {
       [1, 3],
       [1, 300],
     ] as const) {
-      await job.world.advance(2_000 - (job.wall % 1_000) + ofA);
+      await job.world.advance(2_000 - (job.wall % 2_000) + ofA);
       const ran = await job.fire([a], new Date(job.wall));
       await job.world.advance(ofB - ofA);
-      expect(ran + (await job.fire([b], new Date(job.wall)))).toBe(1);
+      expect([ran, await job.fire([b], new Date(job.wall))]).toEqual([1, 0]);
     }
-    expect(job.warningsOf('job-time')).toEqual([expect.stringContaining('such as new Date()')]);
+    expect(job.warnings).toEqual([]);
   });
 });
 
@@ -134,7 +128,7 @@ describe('an occurrence identified by a string', () => {
     const runs: string[] = [];
     const call = (peer: typeof a, name: string, text: string, remember: number) => {
       const work = () => runs.push(name) === 1 && new Promise(() => {});
-      void peer.singleton(name, work, { per: 'fire', remember })(text);
+      void peer.singleton(name, work, { per: 'id', remember })(text);
       return world.advance(100);
     };
     for (const peer of [a, b]) {
@@ -174,38 +168,32 @@ describe('an occurrence without a due time', () => {
   test('is not repeated by a scheduler that catches up after a pause', async () => {
     const { a, b, job } = await threeWithJob();
     await job.fire([a, b]);
-    for (let at = 0; at < 40; at++) await job.fire([a]);
+    for (let at = 0; at < 40; at++) {
+      await job.world.advance(1_000);
+      await job.fire([a]);
+    }
     await job.world.run(Promise.all(Array.from({ length: 40 }, () => job.call(b))));
     expect(job.runs).toHaveLength(41);
+    await job.world.advance(1_000);
     expect(await job.fire([b, a])).toBe(1);
   });
 
   test('is not repeated after a pause that is longer than remember', async () => {
     const { a, b, job } = await threeWithJob();
-    job.options = { remember: 2_000 };
+    job.options = { per: 60_000, remember: 2_000 };
     await job.fire([a]);
     job.world.stall(5_000);
     expect(await job.fire([b])).toBe(0);
   });
 
-  test('is not repeated after a short pause between two heartbeats', async () => {
-    const { world, a, b, job } = await threeWithJob();
-    job.options = { remember: 500 };
-    await job.fire([a, b]);
-    for (let left = 5; left > 0; left--) {
-      await world.advance(2_000);
-      await job.fire([a]);
-      world.stall(600);
-      expect(await job.fire([b])).toBe(0);
-    }
-  });
-
-  test('is not repeated by a clock that is behind by more than remember', async () => {
+  test('is not repeated by a clock that is behind by many intervals', async () => {
     const { world, a, b, job } = await threeWithJob();
     await job.fire([a]);
     await world.advance(3 * lease);
     world.wallAtZero -= 3 * lease;
-    expect([await job.fire([b]), await job.fire([b])]).toEqual([0, 1]);
+    expect(await job.fire([b])).toBe(0);
+    await world.advance(1_000);
+    expect(await job.fire([b])).toBe(1);
   });
 
   test("uses its scheduler's time if the application has replaced Date", async () => {
@@ -218,6 +206,7 @@ describe('an occurrence without a due time', () => {
 
   test.each([2, 1_500])('runs once while a deploy adds the due time, %i ms late', async (ms) => {
     const { world, a, b, job } = await threeWithJob();
+    job.options = { per: 3_000 };
     for (let at = 1; at <= 4; at++) {
       const time = job.wall - (job.wall % 3_000) + 3_000;
       await world.advance(time + ms - job.wall);
@@ -230,6 +219,7 @@ describe('an occurrence without a due time', () => {
 
   test('matches every call with its own due time, and no other due time', async () => {
     const { a, b, job } = await threeWithJob();
+    job.options = { per: 1_000 };
     await job.fire([a]);
     const now = job.wall - (job.wall % 1_000);
     expect([await job.fire([b], now + 1_000), await job.fire([b], now - 60_000)]).toEqual([1, 1]);
@@ -238,7 +228,7 @@ describe('an occurrence without a due time', () => {
 
   test('matches no due time in a backfill, however long remember is', async () => {
     const { a, b, job } = await threeWithJob();
-    job.options = { remember: 7 * 86_400_000 };
+    job.options = { per: 3_600_000, remember: 7 * 86_400_000 };
     await job.fire([a]);
     for (const hours of [3, 2, 1]) expect(await job.fire([b], due - hours * 3_600_000)).toBe(1);
   });
@@ -282,22 +272,21 @@ describe('an occurrence without a due time', () => {
   test("leaves the job's name free for the application's own locks", async () => {
     const { world, a } = await threeWithJob();
     const guarded = a.singleton('job', (own) => a.locks.request('job', () => own.name), {
-      per: 'fire',
+      per: 1_000,
     });
-    expect([await world.run(guarded()), await world.run(guarded())]).toEqual(['job', 'job']);
+    expect(await world.run(guarded())).toBe(`job@${due}`);
   });
 
-  test('waits for a run on another instance, and runs if that instance has crashed', async () => {
+  test('runs about a lease after an instance has crashed during a run', async () => {
     const { world, a, b, c, job } = await threeWithJob();
     const finish = job.holdWork();
     void job.call(a).catch(() => {});
     await job.fire([b, c]);
     world.network.crash('a');
     job.work = () => {};
-    const next = [b, c, b, c].map((peer) => job.call(peer));
-    expect(await isSettled(world, Promise.race(next))).toBe(false);
-    await world.run(Promise.all(next), 1.25 * lease);
-    expect(job.runs).toHaveLength(3);
+    await world.advance(1.25 * lease);
+    expect(await job.fire([b, c])).toBe(1);
+    expect(job.runs).toEqual(['a', 'b']);
     finish();
   });
 
@@ -306,24 +295,26 @@ describe('an occurrence without a due time', () => {
     job.holdWork();
     void job.call(a);
     await job.fire([b]);
-    expect(await world.run(job.call(b), 1.3 * lease)).toBe(false);
+    await world.advance(1_000);
+    expect(await world.run(job.call(b))).toBe(false);
     expect([job.runs, job.warningsOf('job-skipped').length]).toEqual([['a'], 1]);
   });
 
-  test('runs once, without warnings, while long runs overlap on one instance', async () => {
+  test('runs once, without warnings, while long runs overlap', async () => {
     const { world, a, b, job } = await threeWithJob();
+    job.options = { overlap: true };
     const finish = job.holdWork();
     const calls = [job.call(a), job.call(b)];
     for (let second = 0; second < 30; second++) {
       for (const peer of second % 7 < 3 ? [b, a] : [a, b]) {
-        await world.advance(500);
+        await world.advance(calls.length % 2 === 0 ? 900 : 100);
         calls.push(job.call(peer));
       }
     }
     await world.settle();
     finish();
     await world.run(Promise.all(calls));
-    expect([job.runs, job.warnings]).toEqual([Array(31).fill('a'), []]);
+    expect([job.runs.length, job.warnings]).toEqual([31, []]);
   });
 });
 
@@ -338,10 +329,12 @@ describe('overlap: false', () => {
     const finish = job.holdWork();
     const first = job.call(a, fireAt(0));
     await job.fire(peers.slice(1), fireAt(0));
+    await world.advance(1_000);
     expect(await job.fire(peers.toReversed(), fireAt(1))).toBe(0);
     expect(job.warningsOf('job-skipped')).toEqual([expect.stringContaining('has not finished')]);
     finish();
     await world.run(first);
+    await world.advance(1_000);
     expect(await job.fire(peers.toReversed(), fireAt(2))).toBe(1);
   });
 
@@ -366,7 +359,7 @@ describe('overlap: false', () => {
     const overlap = 'no' as never;
     const why = 'the "overlap" option must be true or false, received "no"';
     expect(() => a.runCoordinator({ overlap })).toThrow(why);
-    expect(() => a.singleton('x', () => {}, { per: 'fire', overlap })).toThrow(why);
+    expect(() => a.singleton('x', () => {}, { per: 1_000, overlap })).toThrow(why);
   });
 });
 
@@ -411,7 +404,7 @@ describe('many jobs that are due together', () => {
     const { world, peers } = await threeWithJob();
     const frames = framesFrom(world, 'c');
     const calls = peers.flatMap((peer) =>
-      names.map((name) => peer.singleton(name, () => name, { per: 'fire' })(fire)),
+      names.map((name) => peer.singleton(name, () => name, fire ? byId : { per: 60_000 })(fire)),
     );
     const runs = (await world.run(Promise.all(calls), 100)).filter(Boolean);
     expect(runs.sort()).toEqual(names.toSorted());
@@ -423,7 +416,7 @@ describe('many jobs that are due together', () => {
   test('are not skipped based on a local copy while a holder could undo its write', async () => {
     const { world, a, b } = await threeWithJob();
     const callAll = () =>
-      names.slice(0, 20).map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
+      names.slice(0, 20).map((name) => a.singleton(name, () => name, byId)(due));
     await world.run(Promise.all(callAll()), 100);
     const lock = await world.run(b.acquire('lockmesh:job:job 19'));
     const again = Promise.all(callAll());
@@ -436,7 +429,7 @@ describe('many jobs that are due together', () => {
   test('run if only one instance calls them, even while some are blocked by a holder', async () => {
     const { world, a, b } = await threeWithJob();
     await world.run(b.acquire(names.slice(0, 200).map((name) => `lockmesh:job:${name}`)));
-    const calls = names.map((name) => a.singleton(name, () => name, { per: 'fire' })(due));
+    const calls = names.map((name) => a.singleton(name, () => name, byId)(due));
     expect(await world.run(Promise.all(calls.slice(200)), 350)).toEqual(names.slice(200));
   });
 });
@@ -444,8 +437,8 @@ describe('many jobs that are due together', () => {
 test('full voters reject a new job, and existing jobs keep running', async () => {
   const { world, a, peers, job } = await threeWithJob({ limits: { recordsMax: 4 } });
   await job.fire(peers, due);
-  await world.run(a.singleton('second', () => {}, { per: 'fire' })(due));
-  const error = await world.run(errorOf(a.singleton('third', () => {}, { per: 'fire' })(due)));
+  await world.run(a.singleton('second', () => {}, byId)(due));
+  const error = await world.run(errorOf(a.singleton('third', () => {}, byId)(due)));
   expect(error).toMatchObject({ code: 'ERR_OVERLOADED', names: ['third'] });
   expect(String(error)).toContain('raise limits.recordsMax');
   expect(await job.fire(peers, due + 1_000)).toBe(1);

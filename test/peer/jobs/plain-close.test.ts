@@ -9,13 +9,13 @@ import { releaseAtClose } from '../../support/release-at-close.ts';
 import { errorOf, gate, untilAborted, warningsOf } from '../../support/waiting.ts';
 import { isSettled, meshOfThree, onePeer, type World } from '../../support/world.ts';
 import { Service, votersOf } from '../discovery/mesh-world.ts';
-import { due } from './job-world.ts';
+import { byId, due } from './job-world.ts';
 import { fail, hour, scheduleOn } from './schedule-on.ts';
 
 type Starter = (peer: Peer, work: (run: Pick<Lock, 'signal'>) => unknown) => unknown;
 
 const callSingleton: Starter = (peer, work) => {
-  void peer.singleton('job', work, { per: 'fire' })(due);
+  void peer.singleton('job', work, byId)(due);
 };
 
 /** Starts a run that lasts until `finish` is called or its signal aborts. */
@@ -41,9 +41,9 @@ const starters = {
   'a run with catchUp': (peer, work) => peer.schedule('job', hour, work, { catchUp: hour }),
   'a manual run': (peer, work) => void peer.schedule('job', hour, work, { retries: 2 }).run(),
   'a singleton': callSingleton,
-  'an untimed singleton': (peer, work) => void peer.singleton('job', work, { per: 'fire' })(),
+  'an interval singleton': (peer, work) => void peer.singleton('job', work, { per: hour })(),
   'a singleton without overlap': (peer, work) => {
-    void peer.singleton('job', work, { per: 'fire', overlap: false })(due);
+    void peer.singleton('job', work, { ...byId, overlap: false })(due);
   },
 } satisfies Record<string, Starter>;
 
@@ -116,7 +116,7 @@ test('a singleton call that has not started its work does not delay the close', 
   const { world, a } = await meshOfThree();
   world.network.silence('a', 'b');
   world.network.silence('a', 'c');
-  const call = errorOf(a.singleton('job', () => {}, { per: 'fire' })(due));
+  const call = errorOf(a.singleton('job', () => {}, byId)(due));
   await world.advance(100);
   await world.run(a.close(), 1_100);
   expect(await call).toBeInstanceOf(PeerClosedError);
@@ -124,7 +124,7 @@ test('a singleton call that has not started its work does not delay the close', 
 
 test('a run that has lost its lock does not delay the close', async () => {
   const { world, a } = await meshOfThree();
-  void errorOf(a.singleton('job', () => gate().opened, { per: 'fire', maxHold: 1_000 })(due));
+  void errorOf(a.singleton('job', () => gate().opened, { ...byId, maxHold: 1_000 })(due));
   await world.advance(100);
   await world.run(a.close(), 1_000);
   expect(a.status().state).toBe('closed');
@@ -133,7 +133,7 @@ test('a run that has lost its lock does not delay the close', async () => {
 test('a run that stops at peer.closing succeeds', async () => {
   const { world, a } = await meshOfThree();
   const work = () => untilAborted(a.closing).then(() => 'stopped early');
-  const result = a.singleton('job', work, { per: 'fire' })(due);
+  const result = a.singleton('job', work, byId)(due);
   await world.advance(100);
   await world.run(a.close(), 50);
   expect(await result).toBe('stopped early');
@@ -142,7 +142,7 @@ test('a run that stops at peer.closing succeeds', async () => {
 test('a run that awaits a second close() ends the wait for itself', async () => {
   const { world, a } = await meshOfThree();
   const work = () => untilAborted(a.closing).then(() => a.close());
-  void a.singleton('job', work, { per: 'fire' })(due);
+  void a.singleton('job', work, byId)(due);
   await world.advance(100);
   await world.run(a.close(), 1_100);
   expect(a.status().state).toBe('closed');
@@ -164,12 +164,16 @@ test('a closing run keeps its locks and its waiting calls, and can make new call
     a.semaphore('pool', 2).request(() =>
       a.withLock('own', async () => {
         await a.withLock('busy', () => {});
-        const inner = a.singleton('inner', () => a.runOnce('once', () => 7), { per: 'fire' });
+        const inner = a.singleton('inner', () => a.runOnce('once', () => 7), byId);
         return await a.withLock('later', () => inner(due));
       }),
     );
   const result = a
-    .singleton('job', work, { per: 'fire' })(due)
+    .singleton(
+      'job',
+      work,
+      byId,
+    )(due)
     .catch((error: unknown) => error);
   await world.advance(100);
   const closed = a.close();
@@ -186,7 +190,11 @@ test('a closing run gets the permit that it is trying to acquire', async () => {
     return (await a.semaphore('pool', 2).tryAcquire())?.held;
   };
   const result = a
-    .singleton('job', work, { per: 'fire' })(due)
+    .singleton(
+      'job',
+      work,
+      byId,
+    )(due)
     .catch((error: unknown) => error);
   await world.advance(100);
   const closed = a.close();
@@ -205,7 +213,7 @@ test('a closing run keeps a permit whose call waits for its turn', async () => {
     open();
     return (await peer.semaphore('pool', 2).acquire()).held;
   };
-  const result = peer.singleton('job', work, { per: 'fire' })(due);
+  const result = peer.singleton('job', work, byId)(due);
   expect(await world.run(Promise.all([result, closed]), 1_000)).toEqual([true, undefined]);
 });
 
@@ -216,7 +224,7 @@ test('the locks that a closing run may rely on stay valid', async () => {
   const seen: boolean[] = [];
   void a.withLock('y', (enclosing) => {
     const work = () => opened.then(() => seen.push(acquired.held, enclosing.held));
-    return a.singleton('job', work, { per: 'fire' })(due);
+    return a.singleton('job', work, byId)(due);
   });
   await world.advance(100);
   const closed = a.close();
@@ -252,7 +260,7 @@ test('beside a closing run, no queued singleton call starts', async () => {
   const { world, a } = await meshOfThree();
   await startRun(world, a);
   let starts = 0;
-  const job = a.singleton('other', () => ++starts, { per: 'fire' });
+  const job = a.singleton('other', () => ++starts, byId);
   const calls = Promise.allSettled([job(due), job(due + 1_000)]);
   void a.close();
   await world.run(calls, 100);
@@ -278,7 +286,7 @@ test('close() does not wait for the run that awaits it, but for other runs', asy
   const { finish, signal } = await startRun(world, a, (peer, work) => {
     peer.schedule('job', 1_000, work);
   });
-  const call = errorOf(a.singleton('closer', () => a.close(), { per: 'fire' })(due));
+  const call = errorOf(a.singleton('closer', () => a.close(), byId)(due));
   await world.advance(3_000);
   expect([a.closing.aborted, signal.aborted]).toEqual([true, false]);
   finish();
@@ -326,7 +334,7 @@ describe('during the wait', () => {
   test('a run takes over a runOnce call whose first caller was aborted', async () => {
     const { world, a } = await meshOfThree();
     void errorOf(a.runOnce('once', ({ signal }) => untilAborted(signal)));
-    const result = a.singleton('job', () => a.runOnce('once', () => 7), { per: 'fire' })(due);
+    const result = a.singleton('job', () => a.runOnce('once', () => 7), byId)(due);
     await world.advance(100);
     await world.run(a.close(), 200);
     expect(await result).toBe(7);

@@ -9,6 +9,7 @@ import type { Directory } from '../../../src/peer/runtime/runtime.ts';
 import type { Sim, SimNode } from '../../../src/sim/index.ts';
 import { runFilesOf } from '../../search/campaign/saved-run-check.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
+import { byId } from './job-world.ts';
 
 const due = Date.UTC(2026, 1, 1, 3);
 const minute = 60_000;
@@ -25,7 +26,7 @@ function withPeer(node: SimNode, action: (peer: Peer) => Promise<unknown>): Prom
 class Service {
   readonly sim: Sim;
   readonly warnings: PeerWarning[] = [];
-  options: Omit<SingletonOptions, 'per'> = {};
+  options: Partial<SingletonOptions> = {};
   /** Wraps each append to a file of occurrences. */
   onAppend = (append: () => Promise<void>): Promise<void> => append();
   /** Calls the exit hook of the instance that started last. */
@@ -65,7 +66,7 @@ class Service {
 
   /** @returns `ran`, `skipped` or the code of the error */
   async call(fire?: Fire, node: SimNode = this.voter, name = 'invoices'): Promise<unknown> {
-    const options = { per: 'fire', ...this.options } as const;
+    const options = { ...(fire === undefined ? { per: 1_000 } : byId), ...this.options };
     const calling = withPeer(node, (peer) => peer.singleton(name, () => 'ran', options)(fire));
     return (await calling.catch((error) => codeOf(error) ?? error)) ?? 'skipped';
   }
@@ -145,9 +146,16 @@ describe('saved occurrences', () => {
       expect(it.files.size).toBe(1);
     }));
 
-  test('a call without a due time or ID, and runOnce, save nothing', () =>
+  test('a call without an argument saves its due time', () =>
     simulate('folder', 1, async (it) => {
+      it.options = { per: day };
       expect(await it.call()).toBe('ran');
+      await it.restart();
+      expect(await it.call()).toBe('skipped');
+    }));
+
+  test('runOnce saves nothing', () =>
+    simulate('folder', 1, async (it) => {
       await withPeer(it.voter, (peer) => peer.runOnce('token', () => 'secret', { keep: minute }));
       expect(runFilesOf(it.sim)?.contents.size).toBe(0);
     }));
@@ -159,8 +167,7 @@ describe('saved occurrences', () => {
       await it.restart();
       const started: string[] = [];
       await withPeer(it.voter, (peer) => {
-        const call = (id: string) =>
-          peer.singleton(id, () => started.push(id), { per: 'fire' })(id);
+        const call = (id: string) => peer.singleton(id, () => started.push(id), byId)(id);
         return Promise.all(ids.map(call));
       });
       expect(started).toEqual(ids);

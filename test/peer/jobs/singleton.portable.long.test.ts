@@ -1,14 +1,16 @@
-/** Singletons with `per: 'fire'`: every instance calls the job, and one of them runs it. */
+/** Singletons with an external scheduler: every instance calls the job, and one runs it. */
 
 import { describe, expect, test } from 'vitest';
 import type { Lock } from '../../../src/peer/api/lock.ts';
+import type { SingletonOptions } from '../../../src/peer/api/singleton.ts';
 import { errorOf } from '../../support/waiting.ts';
 import { isSettled, meshOfThree, onePeer, voterOptions } from '../../support/world.ts';
+import { byId } from './job-world.ts';
 
 const at = new Date('2025-12-31T03:00:00Z');
 
 /** Three peers with the same singleton. `done` lists the peers that ran the work, in order. */
-async function three({ remember }: { remember?: number } = {}) {
+async function three(options: SingletonOptions = byId) {
   const { world, peers } = await meshOfThree();
   const done: string[] = [];
   const jobs = peers.map((peer) => {
@@ -17,7 +19,7 @@ async function three({ remember }: { remember?: number } = {}) {
       done.push(peer.id);
       return `by ${peer.id}`;
     };
-    return peer.singleton('nightly', work, { per: 'fire', remember });
+    return peer.singleton('nightly', work, options);
   });
   return { world, peers, done, jobs };
 }
@@ -31,7 +33,7 @@ describe('a singleton', () => {
   });
 
   test('is not repeated by an instance with a slow clock, which can run the next one', async () => {
-    const { world, done, jobs } = await three({ remember: 5_000 });
+    const { world, done, jobs } = await three({ per: 'id', remember: 5_000 });
     for (const [index, job] of jobs.entries()) {
       expect(await world.run(job({ date: at }))).toBe(index === 0 ? 'by a' : undefined);
       await world.advance(2_000);
@@ -40,8 +42,8 @@ describe('a singleton', () => {
     expect(done).toEqual(['a', 'c']);
   });
 
-  test('without a due time runs once for all peers that call it within remember', async () => {
-    const { world, peers, done, jobs } = await three({ remember: 3_000 });
+  test('without a due time runs once for all peers that call it in one period', async () => {
+    const { world, peers, done, jobs } = await three({ per: 3_000 });
     for (const job of jobs) {
       void job();
       await world.settle();
@@ -57,7 +59,7 @@ describe('a singleton', () => {
     ['its own object, as croner does', { currentRun: () => new Date() }],
     ['a function, as cron does', () => {}],
   ])('runs each occurrence once if the scheduler passes %s', async (_, fire) => {
-    const { world, done, jobs } = await three();
+    const { world, done, jobs } = await three({ per: 2_000 });
     for (let fires = 1; fires <= 5; fires += 1) {
       // The instances call in a different order each time.
       for (const at of [0, 1, 2]) {
@@ -69,11 +71,14 @@ describe('a singleton', () => {
     }
   });
 
-  test('runs calls without a due time concurrently, and rejects both on a lost lock', async () => {
+  test('runs two due times with overlap: true, and rejects both on a lost lock', async () => {
     const { world, a, b } = await meshOfThree();
     let runs = 0;
-    const job = a.singleton('long', () => new Promise(() => (runs += 1)), { per: 'fire' });
-    const both = [job(), job()].map((ran) => errorOf(ran));
+    const options = { per: 1_000, overlap: true };
+    const job = a.singleton('long', () => new Promise(() => (runs += 1)), options);
+    const first = errorOf(job());
+    await world.advance(1_000);
+    const both = [first, errorOf(job())];
     await world.settle();
     expect(runs).toBe(2);
     void a.close({ drain: 0 });
@@ -83,33 +88,11 @@ describe('a singleton', () => {
     ]);
     // The work never settles, so its lock must expire.
     await world.advance(12_000);
-    expect(await world.run(b.singleton('long', () => 'b', { per: 'fire' })())).toBe('b');
-  });
-
-  test('holds its lock in each run without a due time, whenever the last run ends', async () => {
-    const { world, peers } = await meshOfThree();
-    for (let turns = 0; turns < 20; turns += 1) {
-      let finish = (): void => {};
-      const held: boolean[] = [];
-      const work = (lock: Lock): Promise<void> => {
-        held.push(lock.held);
-        return new Promise((resolve) => (finish = resolve));
-      };
-      const job = peers[0].singleton('short', work, { per: 'fire', remember: 0 });
-      const first = job();
-      await world.settle();
-      finish();
-      for (let turn = 0; turn < turns; turn += 1) await Promise.resolve();
-      const second = job();
-      await world.settle();
-      finish();
-      await Promise.all([first, second]);
-      expect(held).toEqual([true, true]);
-    }
+    expect(await world.run(b.singleton('long', () => 'b', { per: 1_000 })())).toBe('b');
   });
 
   test('without a due time is rejected while its peer drains', async () => {
-    const { world, peers, done, jobs } = await three();
+    const { world, peers, done, jobs } = await three({ per: 1_000 });
     const [a] = peers;
     const lock = a.acquire('busy');
     expect(await world.run(jobs[0]?.())).toBe('by a');
@@ -120,18 +103,17 @@ describe('a singleton', () => {
     await (await lock).release();
   });
 
-  test('without a due time runs on a different peer once the last run is forgotten', async () => {
-    const { world, done, jobs } = await three({ remember: 3_000 });
+  test('without a due time runs on a different peer once the next period begins', async () => {
+    const { world, done, jobs } = await three({ per: 2_000 });
     for (const second of [0, 2, 4]) {
-      void jobs[0]?.();
-      await world.advance(2_000);
-      expect(done).toHaveLength(second / 2 + 1);
+      await world.advance(1_000 * second + 100 - world.now);
+      await world.run(jobs[0]?.());
     }
-    void jobs[1]?.();
-    await world.advance(1_001);
+    await world.advance(1_000);
+    await world.run(jobs[1]?.());
     expect(done).toEqual(['a', 'a', 'a']);
-    void jobs[1]?.();
-    await world.settle();
+    await world.advance(1_000);
+    await world.run(jobs[1]?.());
     expect(done).toEqual(['a', 'a', 'a', 'b']);
   });
 
@@ -145,7 +127,7 @@ describe('a singleton', () => {
           runs.push(peer.id);
           throw new Error('no disk');
         },
-        { per: 'fire' },
+        byId,
       ),
     );
     const all = await world.run(Promise.allSettled(jobs.map((job) => job(at))));
@@ -158,9 +140,9 @@ describe('a singleton', () => {
     const { world, a, b } = await meshOfThree();
     let finish = (): void => {};
     const work = (): Promise<void> => new Promise((resolve) => (finish = resolve));
-    const ran = a.singleton('long', work, { per: 'fire', remember: 10 })('text');
+    const ran = a.singleton('long', work, { per: 'id', remember: 10 })('text');
     await world.advance(4_000);
-    const other = b.singleton('long', () => 'b', { per: 'fire', remember: 10 });
+    const other = b.singleton('long', () => 'b', { per: 'id', remember: 10 });
     expect(await world.run(other('text'))).toBe(undefined);
     finish();
     await ran;
@@ -171,7 +153,7 @@ describe('a singleton', () => {
   test('rejects without a quorum, and does not run the work', async () => {
     const { world, peer } = await onePeer(voterOptions('a', ['a', 'b', 'c']));
     let runs = 0;
-    const job = peer.singleton('x', () => (runs += 1), { per: 'fire' });
+    const job = peer.singleton('x', () => (runs += 1), byId);
     expect(await world.run(errorOf(job(at)), 60_000)).toMatchObject({ code: 'ERR_NO_QUORUM' });
     expect(runs).toBe(0);
   });
@@ -182,7 +164,7 @@ describe('a peer that closes', () => {
     const { world, a, b, c } = await meshOfThree();
     let finish = (): void => {};
     const work = () => new Promise<void>((resolve) => (finish = resolve));
-    const ran = a.singleton('nightly', work, { per: 'fire' })(at);
+    const ran = a.singleton('nightly', work, byId)(at);
     const cron = a.runCoordinator();
     expect(await world.run(cron.shouldRun('job', 60_000))).toBe(true);
     const closed = a.close({ drain: 60_000 });
@@ -193,7 +175,7 @@ describe('a peer that closes', () => {
     await ran;
     expect(await isSettled(world, closed)).toBe(true);
     const others = [
-      b.singleton('nightly', () => 'b', { per: 'fire' })(at),
+      b.singleton('nightly', () => 'b', byId)(at),
       c.runCoordinator().shouldRun('job', 60_000),
     ];
     expect(await world.run(Promise.all(others))).toEqual([undefined, false]);

@@ -6,7 +6,7 @@ import type { Peer } from '../../../src/peer/api/peer.ts';
 import { runSim } from '../../support/rule-checks/with-rules.ts';
 import { errorOf, gate } from '../../support/waiting.ts';
 import { meshOfThree } from '../../support/world.ts';
-import { due } from './job-world.ts';
+import { byId, due } from './job-world.ts';
 
 const drain = 10_000;
 const keep = 60_000;
@@ -36,7 +36,7 @@ const asks: Record<string, Ask> = {
   tryAcquire: (peer) => isGranted(peer.tryAcquire('y')),
   tryAcquireAny: (peer) => isGranted(peer.tryAcquireAny(['y', 'z'])),
   'a free permit': (peer) => isGranted(peer.semaphore('s', 3).tryAcquire()),
-  'an occurrence': (peer) => peer.singleton('y', yes, { per: 'fire' })(due),
+  'an occurrence': (peer) => peer.singleton('y', yes, byId)(due),
 };
 
 describe('a drain', () => {
@@ -80,9 +80,9 @@ describe('a drain', () => {
 describe('close() within a job', () => {
   type Call = (peer: Peer, name: string, work: () => void) => Promise<unknown>;
   const calls: Record<string, Call> = {
-    time: (peer, name, work) => peer.singleton(name, work, { per: 'fire' })(due),
-    text: (peer, name, work) => peer.singleton(name, work, { per: 'fire' })('today'),
-    none: (peer, name, work) => peer.singleton(name, work, { per: 'fire', overlap: false })(),
+    time: (peer, name, work) => peer.singleton(name, work, byId)(due),
+    text: (peer, name, work) => peer.singleton(name, work, byId)('today'),
+    none: (peer, name, work) => peer.singleton(name, work, { per: 60_000 })(),
     async 'node-cron'(peer, name, work) {
       const coordinator = peer.runCoordinator();
       if (await coordinator.shouldRun(name, keep)) work();
@@ -103,7 +103,7 @@ describe('close() within a job', () => {
 
   test('lets node-cron run an occurrence that was recorded just before the close', async () => {
     const { world, a, b } = await meshOfThree();
-    const closer = a.singleton('closer', () => void a.close(), { per: 'fire' });
+    const closer = a.singleton('closer', () => void a.close(), byId);
     const first = a.runCoordinator().shouldRun('task', keep);
     await world.run(Promise.allSettled([first, closer('today')]));
     const second = await world.run(b.runCoordinator().shouldRun('task', keep));
@@ -116,7 +116,7 @@ test('a waiter does not overtake the write that undoes a run', async () => {
     const runs: string[] = [];
     const call = (id: string) =>
       sim.node(id).run(({ peer }) => {
-        const job = peer.singleton('job', () => runs.push(id), { per: 'fire' });
+        const job = peer.singleton('job', () => runs.push(id), byId);
         job('today').catch(() => {});
       });
     const answers = [...'cde'].map((id) => sim.link(id, 'a'));

@@ -1,7 +1,7 @@
 /** Jobs that are copied from the manual or from other schedulers run as expected, or warn. */
 
 import { expect, test } from 'vitest';
-import { timetableOf } from '../../../src/peer/jobs/timetables/timetable.ts';
+import { sharedTimetables } from '../../../src/peer/jobs/timetables/timetable.ts';
 import { jobIn } from '../../support/machine/job-service.ts';
 import { meshOfThree, onePeer } from '../../support/world.ts';
 import { fail, hour, scheduleOn } from './schedule-on.ts';
@@ -30,7 +30,7 @@ test('across hosts, catchUp warns only if the job has no history', async () => {
 });
 
 function runsIn2027(when) {
-  const timetable = timetableOf(when, undefined, 0);
+  const timetable = sharedTimetables('schedule')(when, undefined, 0);
   let count = 0;
   for (let time = Date.UTC(2027, 0); timetable(time).next < Date.UTC(2028, 0); count++) {
     time = timetable(time).next;

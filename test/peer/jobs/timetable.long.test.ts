@@ -1,7 +1,11 @@
 /** The due times of a schedule, including when daylight saving time starts or ends. */
 
 import { describe, expect, test } from 'vitest';
-import { timetableOf } from '../../../src/peer/jobs/timetables/timetable.ts';
+import { sharedTimetables } from '../../../src/peer/jobs/timetables/timetable.ts';
+
+/** A shared timetable would reuse the results of earlier calls. */
+const timetableOf = (when: unknown, zone: unknown, now: number) =>
+  sharedTimetables('schedule')(when, zone, now);
 
 function dueTimes(when: string | number, zone: string | undefined, from: string, count: number) {
   let time = Date.parse(from);
