@@ -272,7 +272,7 @@ describe('an occurrence without a due time', () => {
   test("leaves the job's name free for the application's own locks", async () => {
     const { world, a } = await threeWithJob();
     const guarded = a.singleton('job', (own) => a.locks.request('job', () => own.name), {
-      per: 1_000,
+      per: 60_000,
     });
     expect(await world.run(guarded())).toBe(`job@${due}`);
   });

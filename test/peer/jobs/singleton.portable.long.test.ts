@@ -105,8 +105,8 @@ describe('a singleton', () => {
 
   test('without a due time runs on a different peer once the next period begins', async () => {
     const { world, done, jobs } = await three({ per: 2_000 });
-    for (const second of [0, 2, 4]) {
-      await world.advance(1_000 * second + 100 - world.now);
+    for (const second of [2, 4, 6]) {
+      await world.advance(1_000 * second - world.now);
       await world.run(jobs[0]?.());
     }
     await world.advance(1_000);
