@@ -23,10 +23,19 @@ let observeOld: typeof observePeer;
 beforeAll(async () => {
   const folder = await unpack(lastRelease);
   symlinkSync(join(projectRoot(), 'node_modules'), join(folder, 'node_modules'));
-  openOld = (await import(join(folder, 'test/support/world.ts'))).openPeer;
+  const open: typeof openPeer = (await import(join(folder, 'test/support/world.ts'))).openPeer;
+  openOld = async (...args) => passingFire(await open(...args));
   observeOld = (await import(join(folder, 'src/tools/observer/index.ts'))).observePeer;
   return () => rmSync(folder, { recursive: true });
 });
+
+/** Makes an old peer pass `per: 'fire'`, whatever the test passes to the new peers. */
+function passingFire<T extends Peer>(peer: T): T {
+  const singleton = peer.singleton.bind(peer) as (...args: unknown[]) => unknown;
+  const value = (name: string, work: unknown, options: object): unknown =>
+    singleton(name, work, { ...options, per: 'fire' });
+  return Object.defineProperty(peer, 'singleton', { value });
+}
 
 async function meshOf(...opens: [typeof openPeer, typeof openPeer, typeof openPeer]) {
   const world = new World();
@@ -133,19 +142,57 @@ test.each(['x', 'x@y'])('both versions skip "%s" while its run outlasts its reco
 test('an occurrence runs once if the upgrade also adds the due time', async () => {
   const { world, job, peers } = await meshOf(openOld, openPeer, openPeer);
   await world.advance(due + 60_002 - job.wall);
+  job.options = { per: '* * * * *' };
   expect(await job.fire(peers.slice(0, 1))).toBe(1);
   expect(await job.fire(peers.slice(1), due + 60_000)).toBe(0);
 });
 
-test('old and new interval timers agree on one run for each interval', async () => {
-  const { world, peers } = await meshOf(openOld, openPeer, openPeer);
-  const mixed = '+a0 +b20 +c40 a60 b80 c100 a120 b140 c160 a180 b200 c220';
-  const runs = await play(world, peers, `${mixed} b260 c280 b320 c340`);
-  expect(runs).toBe('a60 b80 c100 c160 c220 c280 c340');
+const seeds = Array.from({ length: 10 }, (_, at) => at + 1);
+
+test.each(seeds)('no interval that a new peer ran is run again, seed %i', async (seed) => {
+  const [intervalMs, random] = [60_000, new Stream(seed)];
+  const { world, job, peers } = await meshOf(openOld, openOld, openOld);
+  const runs: { readonly interval: number; readonly isNew: boolean }[] = [];
+  const startTimer = (peer: Peer, isNew: boolean) => {
+    const work = () => runs.push({ interval: Math.floor((job.wall + 500) / intervalMs), isNew });
+    return { call: peer.singleton('job', work, { per: intervalMs }), at: world.now + intervalMs };
+  };
+  const timers: ReturnType<typeof startTimer>[] = [];
+  const runTimers = async (ms: number): Promise<void> => {
+    const end = world.now + ms;
+    for (;;) {
+      const next = timers.toSorted((a, b) => a.at - b.at)[0];
+      await world.advance(Math.max(0, Math.min(next?.at ?? end, end) - world.now));
+      if (next === undefined || next.at > end) return;
+      next.at += intervalMs;
+      await world.run(next.call());
+    }
+  };
+  for (const peer of peers) {
+    await runTimers(random.between(1, intervalMs));
+    timers.push(startTimer(peer, false));
+  }
+  // Each step of the upgrade and of the rollback leaves a mixed mesh for a few intervals.
+  for (const open of [openPeer, openOld]) {
+    for (const [at, id] of ids.entries()) {
+      await runTimers(random.between(intervalMs, 5 * intervalMs));
+      await world.run(peers[at]?.close());
+      peers[at] = await open(world, voterOptions(id, ids));
+      await world.run(peers[at].ready(), 10_000);
+      timers[at] = startTimer(peers[at], open === openPeer);
+    }
+  }
+  await runTimers(4 * intervalMs);
+
+  const ofNewPeers = runs.filter(({ isNew }) => isNew).map(({ interval }) => interval);
+  const shared = runs.map(({ interval }) => interval).filter((it) => ofNewPeers.includes(it));
+  expect(shared).toEqual([...new Set(ofNewPeers)]);
+  expect(ofNewPeers).not.toEqual([]);
+  expect(runs.at(-1)?.isNew).toBe(false);
 });
 
 test('cron calls run once each while old and new peers take turns', async () => {
   const { world, peers } = await meshOf(openOld, openPeer, openPeer);
   const steps = 'b0 a1 c2 b60 a61 c62 b120 a121 c122 a180 b181 c182 c240 a241 b242';
-  expect(await play(world, peers, steps)).toBe('b0 b60 b120 a180 c240');
+  expect(await play(world, peers, steps, () => '* * * * *')).toBe('b0 b60 b120 a180 c240');
 });
