@@ -101,7 +101,9 @@ describe.each(Object.keys(calls))('the work of %s', (kind) => {
     const [{ aborted, reason }] = signals;
     expect(aborted).toBe(aborts);
     if (aborts) {
-      const name = { semaphore: 'x#0', namedFire: 'x@today' }[kind] ?? 'x';
+      const due = `x@${world.wallAtZero}`;
+      const names = { semaphore: 'x#0', namedFire: 'x@today', fire: due, loneFire: due };
+      const name = names[kind] ?? 'x';
       const verb = hasFailed ? 'threw an error' : 'returned';
       const message = `The work function for "${name}" ${verb}`;
       expect(reason).toMatchObject({ name: 'AbortError', message });

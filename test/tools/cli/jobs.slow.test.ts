@@ -28,7 +28,9 @@ test('jobs reports when and where each job last ran, and its outcome', async () 
   const { a, b, c, env } = await startMesh({ allowSteal: true });
   expect(await run(['jobs'], env)).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^No job runs have been recorded/),
+    stdout: expect.stringMatching(
+      /^No job runs have been recorded\.\nJobs that use singleton or runCoordinator are not listed/,
+    ),
   });
   const odd = '\x1b[2J\n\u202e ';
   const shown = '\\x1b[2J\\x0a\\u202e\\x20';
