@@ -2,6 +2,7 @@
 
 import { createRequire } from 'node:module';
 import type * as lockmesh from '../../../src/peer/index.ts';
+import { compatible } from '../compatible-per.ts';
 import { takeOrders } from '../parent.ts';
 
 export interface PeerSetup {
@@ -45,13 +46,9 @@ async function take(name: string, timeout: number): Promise<boolean> {
   }
 }
 
-function createJob(): lockmesh.SingletonFire<boolean> {
-  try {
-    return peer.singleton('job', () => true, { per: 'id', remember: 10_000 });
-  } catch {
-    // 0.9.0 and older releases know only 'fire', which later ones reject.
-    return peer.singleton('job', () => true, { per: 'fire' as string });
-  }
+async function fire(due: number): Promise<boolean> {
+  const job = peer.singleton('job', () => true, compatible(peer, { per: 'id', remember: 10_000 }));
+  return (await job(due)) === true;
 }
 
 takeOrders({
@@ -60,7 +57,7 @@ takeOrders({
   acquire: async () => void (await peer.acquire(peer.id)),
   take,
   holds: (name) => locks.get(name)?.held === true,
-  fire: async (due) => (await createJob()(due)) === true,
+  fire,
   warnings: () => warnings,
   block: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
   close: () => peer.close(),
