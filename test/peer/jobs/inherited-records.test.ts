@@ -1,8 +1,9 @@
 /** A job's record that earlier releases wrote before the mesh was upgraded (rule 15.3). */
 
 import { expect, test } from 'vitest';
-import { findInPages, hasTime } from '../../../src/peer/jobs/singletons/due-times.ts';
+import { findInPages, hasTimeIn } from '../../../src/peer/jobs/singletons/due-times.ts';
 import { dayMs, readJobRecord } from '../../../src/peer/jobs/singletons/job-record.ts';
+import { exactly } from '../../../src/peer/jobs/singletons/occurrence.ts';
 import type { StoredRecord } from '../../../src/protocol/model/record.ts';
 import { due } from './job-world.ts';
 
@@ -13,12 +14,12 @@ function read(fields: object) {
 
 test('a record without ranges keeps its due times', () => {
   const { ranges, series } = read({ series: [[due, due, 0]], horizon: 0 });
-  expect([ranges, hasTime(series, due)]).toEqual([[], true]);
+  expect([ranges, hasTimeIn(series, exactly(due))]).toEqual([[], true]);
 });
 
 test('a time does not run if it may have been dropped, whatever the reason', async () => {
   const record = read({ ranges: [[dayMs, 0, due, 'too-old']] });
   const pages = { wall: due, keepMs: dayMs, access: async () => '' };
-  expect(await findInPages(record, due - 1, pages)).toBe('no-room');
-  expect(await findInPages(record, due + 1, pages)).toBe('new');
+  expect(await findInPages(record, exactly(due - 1), pages)).toBe('no-room');
+  expect(await findInPages(record, exactly(due + 1), pages)).toBe('new');
 });

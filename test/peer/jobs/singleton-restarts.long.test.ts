@@ -307,8 +307,9 @@ describe('calls that wait for a quorum', () => {
     simulate('dns', 2, async (it) => {
       const { member, sim, voter } = it;
       sim.partition([[voter.id], [member.id]]);
+      // Each call waits for about a minute, in case a bootstrap follows.
       const calls = [];
-      for (let second = 0; second < 50; second++) {
+      for (let second = 0; second < 90; second++) {
         calls.push(it.call(undefined, member));
         expect(await it.call(undefined, voter)).toBe('ran');
         await sim.sleep(1_000);
