@@ -23,7 +23,11 @@ const { createPeer }: typeof import('lockmesh') = await import(library);
 const note = (what: Note): void => appendFileSync(notesFile, `${JSON.stringify(what)}\n`);
 const fail = (error: unknown): void => note({ type: 'error', instance, message: `${error}` });
 const peer = await createPeer({ discover: resolve('locks'), lease: leaseMs, logger: false });
-peer.on('warning', ({ message, type }) => fail(`${type}: ${message}`));
+peer.on('warning', ({ due, job = '', message, type }) => {
+  if (type === 'job-skipped' && message.includes('the previous run has not finished'))
+    note({ type: 'overlap', instance, job, fire: Number(due) / periodMs });
+  else fail(`${type}: ${message}`);
+});
 
 /** Tells `work` which call has started it. */
 const calls = new AsyncLocalStorage<Call>();

@@ -21,6 +21,7 @@ export type Note =
   | ({ type: 'call' } & Call)
   | ({ type: 'run' } & Call)
   | ({ type: 'crash' } & Call)
+  | ({ type: 'overlap' } & Call)
   | { type: 'error'; instance: string; message: string }
   | { type: 'old fire'; instance: string }
   | { type: 'refresh'; instance: string }
@@ -68,7 +69,9 @@ export function judge(notes: readonly Note[]): string[] {
 }
 
 function judgeFires(notes: readonly Note[], { job, title }: Scheduler): string {
-  const ran = ofType(notes, 'run').flatMap((run) => (run.job === job ? run.fire : []));
+  const firesOf = (calls: readonly Call[]) =>
+    calls.flatMap((it) => (it.job === job ? it.fire : []));
+  const ran = firesOf(ofType(notes, 'run'));
   const twice = ran.filter((fire, at) => ran.indexOf(fire) !== at);
   assert.deepEqual(twice, [], `${title} ran occurrences twice`);
   // A timer of 0.9.0 measures from the last run, so its calls do not belong to a due time.
@@ -76,11 +79,16 @@ function judgeFires(notes: readonly Note[], { job, title }: Scheduler): string {
     (call) => call.job === job && !(job === timer.job && oldInstances.includes(call.instance)),
   );
   const missed = [...new Set(calls.map(({ fire }) => fire)).difference(new Set(ran))];
-  // The crashed instance may have recorded a run whose work had not started.
+  // A crashed run blocks its job for about a lease, and each skipped due time is reported.
   const crash = ofType(notes, 'crash')[0] ?? assert.fail('No instance has crashed');
+  const skipped = firesOf(ofType(notes, 'overlap'));
+  const blockedUntil = crash.fire + leaseMs / periodMs + 1;
+  const unexpected = skipped.filter((fire) => fire < crash.fire || fire > blockedUntil);
+  assert.deepEqual(unexpected, [], `${title} skipped occurrences that the crash did not block`);
+  // The crashed instance may have recorded a run whose work had not started.
   const isExcused = (fire: number): boolean =>
     fire === crash.fire && calls.some((it) => it.fire === fire && it.instance === crash.instance);
-  const lost = missed.filter((fire) => !isExcused(fire));
+  const lost = missed.filter((fire) => !isExcused(fire) && !skipped.includes(fire));
   assert.deepEqual(lost, [], `${title} missed occurrences`);
-  return `${title}: ${ran.length} runs, and ${missed.length} lost in the crash`;
+  return `${title}: ${ran.length} runs, and ${missed.length} missed because of the crash`;
 }
