@@ -1,6 +1,6 @@
 /** Across hosts, the local directory keeps occurrences and tokens (rules 13.24 and 15.35). */
 
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { stampAt } from '../../../src/protocol/model/clock.ts';
@@ -26,6 +26,19 @@ test('after a full shutdown, a due time is not repeated by the instance that los
   expect([await call(first[0]), await call(first[1])]).toEqual(['ran', undefined]);
   await close(first);
   expect(await call((await meshOn(ports))[1])).toBeUndefined();
+});
+
+test('repeated calls for one due time do not fill the directory', async () => {
+  const state = temporaryFolder();
+  vi.stubEnv('STATE_DIRECTORY', state);
+  const [peer] = await meshOn(await freePorts(1));
+  const job = peer.singleton('job', () => {}, { per: '@yearly' });
+  const due = Date.now();
+  for (let left = 20; left > 0; left--) await job(due);
+  await peer.close();
+  const files = globSync(join(state, '*/runs/occurrences/*'));
+  const text = files.map((file) => readFileSync(file, 'utf8')).join('');
+  expect(text.match(/;/g)).toHaveLength(2);
 });
 
 test('a fixed voter does not repeat an ID after its restart', async () => {
