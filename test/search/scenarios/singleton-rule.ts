@@ -269,7 +269,9 @@ async function injectFault(
     deployment.add();
   } else {
     node.crash({ network });
-    await sim.sleep(random.between(100, 2 * leaseMs));
+    // A power failure loses data in transit. A reboot before the link times out would hide that.
+    const downMsMin = network === 'silent' ? 1.5 * leaseMs : 100;
+    await sim.sleep(random.between(downMsMin, 2 * leaseMs));
     await node.restart();
   }
 }
